@@ -79,7 +79,8 @@ typedef struct
 typedef struct FunctionCallInfoBaseData
 {
     FmgrInfo *flinfo;
-    char skipped[24];
+    char skipped[20];
+    bool isnull;
     NullableDatum args[];
 } FunctionCallInfoBaseData;
 

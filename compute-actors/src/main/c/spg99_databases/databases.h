@@ -39,6 +39,8 @@ typedef struct
     Oid oid;
     const char *name;
     int64_t bytes;
+    /* Whether SQL may end its sessions. */
+    bool managed;
 } Sibling;
 
 /* Whether the role is the tenant's user. No other role exists in a sibling, whatever its name or its memberships. */
@@ -52,7 +54,7 @@ const Sibling *sibling_with_oid(Oid oid);
 
 /*** statements.c ***/
 
-/* Returns false if the statement concerns only this server. */
+/* Returns false if this server has to run the statement. */
 bool run_on_platform(const PlannedStmt *planned, const char *text, bool top_level);
 
 void end_sessions_of(const char *database);

@@ -47,11 +47,19 @@ terminate(const Function *function, FunctionCallInfo call, const Sibling *siblin
 {
     (void) function;
     (void) call;
-    end_sessions_of(sibling->name);
-    return true;
+    if (sibling->managed)
+        end_sessions_of(sibling->name);
+    /* An error would stop a script that goes on to copy the database, which works while it has clients. */
+    else if (errstart(WARNING, NULL))
+    {
+        errmsg_internal("the sessions of database \"%s\" were not ended", sibling->name);
+        errhint("SQL ends them only if the database's setting sql_managed is on.");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+    return sibling->managed;
 }
 
-/* The tenant's user owns each sibling as it owns this database, and no other role of this server exists there. */
+/* The tenant's user owns each sibling as it owns this database. For another role, the result is unknown. */
 static Datum
 privilege(const Function *function, FunctionCallInfo call, const Sibling *sibling)
 {
@@ -65,9 +73,10 @@ privilege(const Function *function, FunctionCallInfo call, const Sibling *siblin
     granted = function->original(call);
     /* The executor passes a constant argument only once for all rows. */
     *database = given;
-    if (function->role == NO_ROLE)
-        return granted;
-    return is_tenant(function->role == ROLE_OID ? (Oid) role : get_role_oid((const char *) role, true)) && granted;
+    if (function->role != NO_ROLE &&
+        !is_tenant(function->role == ROLE_OID ? (Oid) role : get_role_oid((const char *) role, true)))
+        call->isnull = true;
+    return granted;
 }
 
 static Function functions[] = {{F_PG_DATABASE_SIZE_OID, size, NO_ROLE, AS_OID, NULL},

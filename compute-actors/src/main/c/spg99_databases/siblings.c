@@ -3,7 +3,7 @@
 
 #include "databases.h"
 
-#define FIELDS_OF_SIBLING 3
+#define FIELDS_OF_SIBLING 4
 
 /* One allocation holds the array and, after it, the texts. It is NULL before the first list. */
 static Sibling *siblings;
@@ -48,6 +48,7 @@ keep(Fields answer)
         siblings[i].oid = (Oid) strtoul(next_field(&fields), NULL, 10);
         siblings[i].name = next_field(&fields);
         siblings[i].bytes = strtoll(next_field(&fields), NULL, 10);
+        siblings[i].managed = strcmp(next_field(&fields), "true") == 0;
     }
 }
 
@@ -92,10 +93,11 @@ sibling_with_oid(Oid oid)
     return oid < FIRST_SIBLING_OID ? NULL : find(oid, NULL);
 }
 
+/* The empty object stands for this database, with the values of its own row. */
 static const char *
 show_list(void)
 {
-    return load() ? as_json : "[]";
+    return load() ? as_json : "[{}]";
 }
 
 void

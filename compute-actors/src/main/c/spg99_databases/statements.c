@@ -160,6 +160,26 @@ text_of(const PlannedStmt *planned, const char *text)
     return planned->stmt_len > 0 ? pnstrdup(start, (size_t) planned->stmt_len) : start;
 }
 
+/* The platform keeps IS_TEMPLATE, also that of this database, because it decides whether a sibling may drop it. */
+static void
+report_own_template_flag(const AlterDatabaseStmt *alter, bool top_level)
+{
+    for (int i = 0; get_database_oid(alter->dbname, true) == MyDatabaseId && i < length_of(alter->options); i++)
+    {
+        DefElem *option = element_of(alter->options, i);
+
+        if (strcmp(option->defname, "is_template") == 0 && option->arg != NULL)
+        {
+            Fields request = new_request("alter", alter->dbname);
+
+            PreventCommandIfReadOnly("ALTER DATABASE");
+            PreventInTransactionBlock(top_level, "ALTER DATABASE ... IS_TEMPLATE");
+            add_option(&request, option->defname, defGetString(option));
+            ask_platform(request);
+        }
+    }
+}
+
 bool
 run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
 {
@@ -167,6 +187,8 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
     Intent intent = intent_of(statement);
     Fields request;
 
+    if (statement->type == T_AlterDatabaseStmt && !superuser() && is_tenant(GetUserId()))
+        report_own_template_flag(AS(AlterDatabaseStmt, statement), top_level);
     if (intent.kind == NULL || superuser())
         return false;
     require_tenant(&intent);

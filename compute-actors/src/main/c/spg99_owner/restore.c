@@ -271,8 +271,7 @@ prepare_for_owner(Utility *utility)
                 AS(CreateSchemaStmt, writable_statement(utility))->if_not_exists = true;
             return false;
         case T_DropStmt:
-            if (AS(DropStmt, statement)->removeType == OBJECT_SCHEMA && AS(DropStmt, statement)->missing_ok &&
-                is_owner())
+            if (AS(DropStmt, statement)->removeType == OBJECT_SCHEMA && AS(DropStmt, statement)->missing_ok)
                 keep_platform_schema(AS(DropStmt, writable_statement(utility)));
             return false;
         case T_GrantRoleStmt:

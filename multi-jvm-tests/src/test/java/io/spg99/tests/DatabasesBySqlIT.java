@@ -107,13 +107,23 @@ class DatabasesBySqlIT {
                     client,
                     "CREATE TABLE item AS SELECT 7 AS id; CREATE ROLE reader LOGIN PASSWORD 'secret-1';"
                             + " GRANT SELECT ON item TO reader");
+            execute(
+                    client,
+                    "ALTER DATABASE app SET app.kind = 'template'; ALTER ROLE reader IN DATABASE app SET work_mem = '7MB';"
+                            + " COMMENT ON DATABASE app IS 'template'; REVOKE ALL ON DATABASE app FROM PUBLIC;"
+                            + " GRANT CREATE ON DATABASE app TO reader; ALTER DATABASE app CONNECTION LIMIT 50");
             execute(client, "CREATE DATABASE copy TEMPLATE app");
             execute(client, "UPDATE item SET id = 8");
         }
 
         try (Connection reader = connect("copy", "", "reader." + tenant.user(), "secret-1")) {
             assertEquals(7, FirstColumn.number(reader, "TABLE item"));
+            assertEquals("0|f|-1", FirstColumn.text(reader, """
+                    SELECT concat_ws('|', (SELECT count(*) FROM pg_db_role_setting WHERE setdatabase = d.oid),
+                                     shobj_description(oid, 'pg_database'), has_database_privilege(oid, 'CREATE'), datconnlimit)
+                    FROM pg_database d"""));
         }
+        tenant.execute("copy", "DROP TABLE item", "DROP ROLE reader");
         assertEquals("app", tenant.get("copy").body().path("parent").asText());
         assertEquals(
                 tenant.password(),
@@ -155,6 +165,15 @@ class DatabasesBySqlIT {
             String error = tenant.refused("55006", "app", "DROP DATABASE used");
             assertTrue(error.contains("database \"used\" is being accessed by other users"), error);
 
+            assertFails(
+                    "0A000",
+                    admin,
+                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'used' AND state = 'idle'");
+            execute(
+                    admin,
+                    "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname LIKE 'u%' AND state IS NULL");
+            assertEquals(1, FirstColumn.number(used, "SELECT 1"));
+
             terminate.setString(1, "used");
             assertTrue(hasRow(terminate));
             assertThrows(SQLException.class, () -> execute(used, "SELECT 1"));
@@ -179,7 +198,7 @@ class DatabasesBySqlIT {
             assertTrue(tenant.refused("42501", "app", sql).contains("--sql-managed on"), sql);
         }
         assertEquals(
-                "",
+                "f",
                 tenant.query("app", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'shop'"));
         assertEquals("1", tenant.query("shop", "TABLE item"));
 
@@ -225,6 +244,21 @@ class DatabasesBySqlIT {
                 tenant.query("app", "SELECT datname FROM pg_database WHERE datistemplate AND NOT datallowconn"));
         tenant.refused("42809", "app", "DROP DATABASE other");
         tenant.execute("app", "ALTER DATABASE other WITH is_template false", "DROP DATABASE other");
+    }
+
+    @Test
+    void givenIsTemplate_whenTheDatabaseOrASiblingSetsIt_thenBothSeeOneValue() throws SQLException {
+        String flag = "SELECT datistemplate FROM pg_database WHERE datname = 'other'";
+        tenant.execute("app", "CREATE DATABASE other");
+
+        tenant.execute("other", "ALTER DATABASE other IS_TEMPLATE true");
+        assertEquals("t", tenant.query("app", flag));
+        assertEquals("t", tenant.query("other", flag));
+        tenant.refused("42809", "app", "DROP DATABASE other");
+
+        tenant.execute("app", "ALTER DATABASE other IS_TEMPLATE false");
+        assertEquals("f", tenant.query("other", flag));
+        assertEquals("t", tenant.query("app", "SELECT has_database_privilege('public', 'other', 'CONNECT') IS NULL"));
     }
 
     @Test
@@ -308,6 +342,7 @@ class DatabasesBySqlIT {
                 Stream.of(branch, role, asRole).forEach(connection -> assertFails("42501", connection, sql));
                 assertFails("25006", readOnly, sql);
             }
+            execute(branch, "ALTER DATABASE branch IS_TEMPLATE false");
             assertEquals(List.of("branch"), FirstColumn.strings(branch, NAMES));
             assertEquals(List.of("app"), FirstColumn.strings(role, NAMES));
             assertFails("3D000", branch, "SELECT pg_database_size('managed')");

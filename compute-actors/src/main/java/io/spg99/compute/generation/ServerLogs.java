@@ -59,8 +59,8 @@ final class ServerLogs {
                 Map.of("database", spec.databaseId(), "generation", Integer.toString(spec.generation())));
         Path pgdata = run.pgdata(spec);
         TenantLog tenantLog = tenantLogs.computeIfAbsent(pgdata, directory -> new TenantLog(clock, hidden));
-        RequestFiles.Server server = new RequestFiles.Server(
-                pgdata, databasesOfReplicas.getOrDefault(pgdata, spec.databaseId()), spec.roleName());
+        RequestFiles.Server server =
+                new RequestFiles.Server(pgdata, databasesOfReplicas.getOrDefault(pgdata, spec.databaseId()));
         return line -> {
             Optional<SlotRequest> request = SlotRequest.in(line);
             if (request.isPresent()) {

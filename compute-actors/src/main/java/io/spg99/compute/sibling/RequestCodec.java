@@ -23,7 +23,8 @@ import java.util.stream.Stream;
  *
  * <pre>
  * request  kind, database, and a name and a value for each option
- * answer   SQLSTATE, message, detail, hint, the siblings as JSON, and an OID, a name and a size for each sibling
+ * answer   SQLSTATE, message, detail, hint, the databases as JSON, and for each sibling its OID, name, size and
+ *          whether SQL manages it
  * </pre>
  *
  * The keys of the JSON objects are the columns of {@code pg_database} and {@code pg_stat_activity}.
@@ -56,19 +57,28 @@ final class RequestCodec {
                 .map(kind -> new SiblingRequest(id, databaseId, kind, fields[1], options));
     }
 
-    /** @param owner the tenant's user */
-    static byte[] write(SiblingAnswer answer, String owner) {
+    /** @param databaseId the database that has asked; its server knows all of its columns but one */
+    static byte[] write(SiblingAnswer answer, String databaseId) {
         Message message = answer.message().orElse(NO_MESSAGE);
         ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+        ObjectNode own = rows.addObject();
         List<String> index = new ArrayList<>();
         Set<Integer> taken = new HashSet<>();
         for (Sibling sibling : answer.databases()) {
+            if (sibling.id().equals(databaseId)) {
+                own.put("datistemplate", sibling.template());
+                continue;
+            }
             int oid = oidOf(sibling.id().hashCode());
             while (!taken.add(oid)) {
                 oid = oidOf(oid + 1);
             }
-            describe(rows.addObject(), sibling, oid, owner);
-            index.addAll(List.of(Integer.toString(oid), sibling.name(), Long.toString(sibling.bytes())));
+            describe(rows.addObject(), sibling, oid);
+            index.addAll(List.of(
+                    Integer.toString(oid),
+                    sibling.name(),
+                    Long.toString(sibling.bytes()),
+                    Boolean.toString(sibling.managed())));
         }
         return Stream.concat(
                         Stream.of(
@@ -83,7 +93,7 @@ final class RequestCodec {
         return FIRST_OID + Math.floorMod(hash, FIRST_OID);
     }
 
-    private static void describe(ObjectNode row, Sibling sibling, int oid, String owner) {
+    private static void describe(ObjectNode row, Sibling sibling, int oid) {
         row.put("oid", oid)
                 .put("datname", sibling.name())
                 .put("datlocprovider", sibling.icuLocale().isPresent() ? "i" : "b")
@@ -94,8 +104,6 @@ final class RequestCodec {
                 .put("datconnlimit", -1)
                 .putNull("datcollversion")
                 .putNull("datacl");
-        if (sibling.managed()) {
-            row.put("datid", oid).put("pid", oid).put("usename", owner).put("backend_type", "client backend");
-        }
+        row.put("datid", oid).put("pid", oid).put("backend_type", "client backend");
     }
 }

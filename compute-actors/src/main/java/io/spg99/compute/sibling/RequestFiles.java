@@ -39,7 +39,7 @@ public final class RequestFiles {
             "The statement may have taken effect. The node's log has the cause.");
 
     /** The server whose log announces a request. */
-    public record Server(Path pgdata, String databaseId, String owner) {}
+    public record Server(Path pgdata, String databaseId) {}
 
     private final OsUser user;
     private final Executor blocking;
@@ -98,7 +98,7 @@ public final class RequestFiles {
         Path incomplete = answer.resolveSibling(answer.getFileName() + ".incomplete");
         try {
             if (Files.exists(request)) {
-                user.writePrivate(incomplete, RequestCodec.write(outcome, server.owner()));
+                user.writePrivate(incomplete, RequestCodec.write(outcome, server.databaseId()));
                 Files.move(incomplete, answer, StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException e) {

@@ -7,7 +7,7 @@ import java.util.Optional;
  * The outcome of a {@link SiblingRequest}.
  *
  * @param message   the error or the notice that the session gets
- * @param databases the siblings in the order of their names, if the request asked for them
+ * @param databases the tenant's databases in the order of their names, if the request asked for them
  */
 public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) {
 

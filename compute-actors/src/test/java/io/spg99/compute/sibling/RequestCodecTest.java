@@ -58,9 +58,9 @@ class RequestCodecTest {
                 new Sibling("Aa", "one", Optional.empty(), false, true, false, 1),
                 new Sibling("BB", "two", Optional.empty(), false, true, false, 2));
 
-        String[] fields = new String(RequestCodec.write(SiblingAnswer.of(siblings), "owner"), UTF_8).split("\0", -1);
+        String[] fields = new String(RequestCodec.write(SiblingAnswer.of(siblings), "caller"), UTF_8).split("\0", -1);
 
-        assertEquals(List.of("one", "1", "two", "2"), List.of(fields[6], fields[7], fields[9], fields[10]));
-        assertNotEquals(fields[5], fields[8]);
+        assertEquals(List.of("one", "1", "two", "2"), List.of(fields[6], fields[7], fields[10], fields[11]));
+        assertNotEquals(fields[5], fields[9]);
     }
 }

@@ -82,14 +82,12 @@ public final class SiblingRows {
                 .thenApply(found -> found.stream().findFirst());
     }
 
-    /** Returns the caller's siblings in the order of their names, without those that are being deleted. */
+    /** Returns the databases of the caller's tenant in the order of their names, without those that are being deleted. */
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String afterName, int limit) {
         return select(
-                "WHERE d.tenant_id = ? AND d.name > ? AND d.id <> ? AND d.state <> 'deleting' ORDER BY d.name LIMIT "
-                        + limit,
+                "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit,
                 caller.tenantId(),
-                afterName,
-                caller.databaseId());
+                afterName);
     }
 
     private CompletionStage<List<Entry>> select(String condition, String... values) {

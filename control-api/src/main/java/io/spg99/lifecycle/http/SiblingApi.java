@@ -150,7 +150,7 @@ final class SiblingApi implements TenantApi {
                 .thenCompose(initial -> new GroupRoutes(services).place(request, initial.spec(services, tenant, name)));
         return template.map(row -> placed.thenCompose(spec -> new Sources(services)
                         .locate(row, Moment.NOW, FromField.AT)
-                        .thenApply(source -> spec.withFrom(new Copy(source, true)))))
+                        .thenApply(source -> spec.withFrom(Copy.ofTemplate(source)))))
                 .orElse(placed);
     }
 

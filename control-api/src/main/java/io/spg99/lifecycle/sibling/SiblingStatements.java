@@ -72,16 +72,18 @@ public final class SiblingStatements {
     private CompletionStage<SiblingAnswer> audited(
             Statement statement, Action action, Function<Statement, CompletionStage<SiblingAnswer>> handler) {
         return context.api().record(statement.audited(action, fields(statement.request())), () -> {
-            SiblingRules.whyAlone(statement.caller(), context.enabled()).ifPresent(reason -> {
-                throw Refusal.denied(
-                        switch (action) {
-                            case CREATE -> "create";
-                            case CHANGE -> "alter";
-                            case DELETE -> "drop";
-                        },
-                        reason,
-                        context.enabled() ? USE_ANOTHER : USE_THE_API);
-            });
+            SiblingRules.whyAlone(statement.caller(), context.enabled())
+                    .filter(reason -> !statement.setsOwnTemplateFlag())
+                    .ifPresent(reason -> {
+                        throw Refusal.denied(
+                                switch (action) {
+                                    case CREATE -> "create";
+                                    case CHANGE -> "alter";
+                                    case DELETE -> "drop";
+                                },
+                                reason,
+                                context.enabled() ? USE_ANOTHER : USE_THE_API);
+                    });
             return handler.apply(statement);
         });
     }

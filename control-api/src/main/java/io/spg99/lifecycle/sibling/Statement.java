@@ -5,6 +5,7 @@ import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A request, together with the database whose session has made it.
@@ -15,6 +16,13 @@ record Statement(SiblingRequest request, Entry caller, boolean repeated) {
 
     String database() {
         return request.database();
+    }
+
+    /** Each database may do this, also one that may not reach its siblings. */
+    boolean setsOwnTemplateFlag() {
+        return request.kind() == SiblingRequest.Kind.ALTER
+                && database().equals(caller.spec().name())
+                && request.options().keySet().equals(Set.of("is_template"));
     }
 
     Tenant tenant() {

@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param build for a move: the PostgreSQL build that the database continues on, with all of its commits
  * @param preparation present for a masked or schema-only branch
  * @param groupMove present if the database continues in another Safekeeper group
+ * @param template present, and true, if the source is the template of a {@code CREATE DATABASE}
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Copy(
@@ -18,7 +19,18 @@ public record Copy(
         boolean keepPasswords,
         Optional<String> build,
         Optional<Preparation> preparation,
-        Optional<GroupMove> groupMove) {
+        Optional<GroupMove> groupMove,
+        Optional<Boolean> template) {
+
+    /** The source is no template. */
+    public Copy(
+            Source source,
+            boolean keepPasswords,
+            Optional<String> build,
+            Optional<Preparation> preparation,
+            Optional<GroupMove> groupMove) {
+        this(source, keepPasswords, build, preparation, groupMove, Optional.empty());
+    }
 
     /** The copy is no move to another group. */
     public Copy(Source source, boolean keepPasswords, Optional<String> build, Optional<Preparation> preparation) {
@@ -35,7 +47,11 @@ public record Copy(
         this(source, keepPasswords, Optional.empty());
     }
 
+    public static Copy ofTemplate(Source source) {
+        return new Copy(source, true, Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(true));
+    }
+
     public Copy with(Optional<Preparation> changed) {
-        return new Copy(source, keepPasswords, build, changed, groupMove);
+        return new Copy(source, keepPasswords, build, changed, groupMove, template);
     }
 }

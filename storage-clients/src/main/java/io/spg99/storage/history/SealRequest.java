@@ -122,10 +122,12 @@ public record SealRequest(
          * A move to another Safekeeper group has every commit, so it also keeps subscriptions. It is refused if the
          * source has replication slots.
          */
-        MOVED;
+        MOVED,
+        /** This is a branch with passwords that lacks what {@code CREATE DATABASE} does not take from a template. */
+        COPY_OF_TEMPLATE;
 
         public boolean isBranch() {
-            return this == BRANCH || this == BRANCH_WITH_PASSWORDS;
+            return this == BRANCH || this == BRANCH_WITH_PASSWORDS || this == COPY_OF_TEMPLATE;
         }
     }
 }

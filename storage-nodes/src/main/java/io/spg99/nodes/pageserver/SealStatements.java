@@ -49,6 +49,15 @@ final class SealStatements {
     /** The new timeline lacks the WAL of the logical slots, and their consumers may have changes that it lacks. */
     private static final String DROP_SLOTS = "DROP SCHEMA IF EXISTS spg99_slots CASCADE";
 
+    /** PostgreSQL does not copy a template's settings, comment, privileges or connection limit. */
+    private static final String RESET_DATABASE =
+            """
+            WITH own AS (SELECT min(oid) AS id, 'pg_database'::regclass AS catalog FROM pg_database),
+                 settings AS (DELETE FROM pg_db_role_setting USING own WHERE setdatabase = id),
+                 comments AS (DELETE FROM pg_shdescription USING own WHERE classoid = catalog AND objoid = id),
+                 grantees AS (DELETE FROM pg_shdepend USING own WHERE classid = catalog AND objid = id AND deptype = 'a')
+            """ + TenantDatabase.update("datacl = NULL, datconnlimit = -1, datistemplate = false");
+
     /**
      * What the new timeline begins with.
      *
@@ -80,6 +89,9 @@ final class SealStatements {
             }
             if (contents == Contents.BRANCH) {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
+            }
+            if (contents == Contents.COPY_OF_TEMPLATE) {
+                execute(agent, RESET_DATABASE);
             }
             if (contents == Contents.MOVED) {
                 refuseSlots(agent);

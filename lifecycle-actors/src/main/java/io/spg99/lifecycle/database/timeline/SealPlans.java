@@ -99,10 +99,10 @@ public final class SealPlans {
     private static SealRequest copy(Existing database, TimelineId timeline, Copy from, Lsn notBefore) {
         Source source = from.source();
         Base base = source.base().toBase();
-        SealRequest.Contents contents = source.databaseId()
-                        .equals(database.spec().databaseId())
-                ? SealRequest.Contents.UNCHANGED
-                : from.keepPasswords() ? SealRequest.Contents.BRANCH_WITH_PASSWORDS : SealRequest.Contents.BRANCH;
+        SealRequest.Contents contents =
+                source.databaseId().equals(database.spec().databaseId())
+                        ? SealRequest.Contents.UNCHANGED
+                        : ofBranch(from);
         SealRequest.Cut cut = new SealRequest.Cut(source.limit(), Optional.of(source.limit()), source.time());
         Optional<SealRequest.Prepare> prepare = from.preparation()
                 .map(steps -> new SealRequest.Prepare(
@@ -120,6 +120,13 @@ public final class SealPlans {
                 owner(database),
                 Optional.empty(),
                 prepare);
+    }
+
+    private static SealRequest.Contents ofBranch(Copy from) {
+        if (from.template().isPresent()) {
+            return SealRequest.Contents.COPY_OF_TEMPLATE;
+        }
+        return from.keepPasswords() ? SealRequest.Contents.BRANCH_WITH_PASSWORDS : SealRequest.Contents.BRANCH;
     }
 
     public static SealRequest recovery(Existing database, Measures known, int recovery) {

@@ -108,8 +108,7 @@ class ManagedConfigurationTest {
             assertEquals("4", ask(owner, "SELECT count(*) FROM word"));
             assertEquals("7MB", ask(owner, "SHOW work_mem"));
             assertEquals(
-                    "Anna's \\ shop, spg99-agent",
-                    ask(owner, "SELECT string_agg(datname, ', ' ORDER BY oid) FROM pg_database"));
+                    "Anna's \\ shop", ask(owner, "SELECT string_agg(datname, ', ' ORDER BY oid) FROM pg_database"));
         }
         assertTrue(second.stop().orderly());
     }

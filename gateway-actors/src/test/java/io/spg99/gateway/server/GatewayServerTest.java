@@ -662,7 +662,8 @@ class GatewayServerTest {
             } finally {
                 signal("CONT", backend);
             }
-            assertEquals(rows, copied.get(30, TimeUnit.SECONDS));
+            // The client's JVM encrypts slowly without its optimizing compiler, so the limit only detects a hang.
+            assertEquals(rows, copied.get(5, TimeUnit.MINUTES));
         }
     }
 

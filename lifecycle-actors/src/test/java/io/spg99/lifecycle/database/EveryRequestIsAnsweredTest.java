@@ -255,6 +255,10 @@ class EveryRequestIsAnsweredTest {
     }
 
     private static Command make(Class<?> type, String databaseId, ActorRef<?> replyTo) {
+        if (type == Database.Rename.class) {
+            // With one sample for both names, the request would change nothing.
+            return new Database.Rename(Samples.spec(databaseId).name(), "renamed", replyTo.unsafeUpcast());
+        }
         Map<Class<?>, Object> samples = Map.ofEntries(
                 Map.entry(ActorRef.class, replyTo),
                 Map.entry(DatabaseSpec.class, Samples.spec(databaseId)),

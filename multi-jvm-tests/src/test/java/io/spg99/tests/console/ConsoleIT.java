@@ -145,11 +145,15 @@ class ConsoleIT {
         browser.click("dialog button", "Delete");
         assertTrue(browser.shows("dialog", "Delete shop?"), "a wrong name deletes nothing");
         browser.write("dialog input[name=sure]", "shop");
+        assertEquals(List.of(), browser.complaints());
         browser.click("dialog button", "Delete");
         browser.see("h1", "Databases");
         api.awaitDatabase(
                 "demo", "shop", Limits.HANG, json -> json.path("error").asText().equals("NotFound"));
-        assertEquals(List.of(), browser.complaints());
+        // A refresh that overlaps the deletion rightly gets 404, and the browser logs each such answer.
+        List<String> complaints = browser.complaints();
+        complaints.removeIf(complaint -> complaint.matches(".*/dbs/shop - .* status of 404 .*"));
+        assertEquals(List.of(), complaints);
     }
 
     @Test

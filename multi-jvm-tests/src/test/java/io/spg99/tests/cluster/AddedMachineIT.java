@@ -274,7 +274,7 @@ class AddedMachineIT {
 
     /** The list comes from the catalog, so it starts no actor. */
     private JsonNode listed(String database) {
-        ApiClient.Answer list = api.get(DATABASES);
+        ApiClient.Answer list = api.get(DATABASES + "?limit=500");
         for (JsonNode view : list.body().path("items")) {
             if (view.path("name").asText().equals(database)) {
                 return view;

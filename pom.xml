@@ -73,8 +73,12 @@
     <spg99.ci>false</spg99.ci>
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine.
-         The last option is the launcher's. JDK 21 does not know it, and the option before it makes that JDK ignore it. -->
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+         On busy processors, the compiler's thread must come before the code that waits for it in the interpreter; only root
+         gets that priority. The last option is the launcher's. JDK 21 does not know it, and the option before it makes that JDK ignore it. -->
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15 -XX:-PrintWarnings -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <!-- Without the second compiler, Java's AES-GCM is five times slower than its ChaCha20, and all WAL and pages pass it.
+         The launcher's own JVMs, the tests of storage-nodes and -Plong use AES. -->
+    <test.tls>-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256</test.tls>
   </properties>
 
   <dependencyManagement>
@@ -562,7 +566,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${test.jvm.args}</argLine>
+            <argLine>${test.jvm.args} ${test.tls}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Tests wait most of the time. -->
             <forkCount>2</forkCount>
@@ -736,7 +740,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
-              <fork>true</fork>
+              <!-- The -J options are for a compiler of another JDK than Maven's. .mvn/jvm.config has them for Maven's own. -->
               <compilerArgs combine.children="append">
                 <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
                 <arg>-Werror</arg>
@@ -810,6 +814,7 @@
       <properties>
         <test.excluded.tags/>
         <spg99.long>true</spg99.long>
+        <test.tls/>
         <spg99.train>true</spg99.train>
         <spg99.hang.seconds>14400</spg99.hang.seconds>
         <test.jvm.timeout.seconds>86400</test.jvm.timeout.seconds>

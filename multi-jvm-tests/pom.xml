@@ -76,7 +76,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <argLine>${test.jvm.args} "-Djava.io.tmpdir=${spg99.test.data}"</argLine>
+          <argLine>${test.jvm.args} ${test.tls} "-Djava.io.tmpdir=${spg99.test.data}"</argLine>
           <systemPropertyVariables>
             <!-- Several classes run at a time, and the methods of a class one after the other. @Isolated classes run last, alone. -->
             <junit.jupiter.execution.parallel.enabled>true</junit.jupiter.execution.parallel.enabled>

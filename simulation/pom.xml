@@ -30,7 +30,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- The simulation is bound by the CPU, so the optimising compiler pays off. -->
-          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4</argLine>
+          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4 -XX:CompilerThreadPriority=-1</argLine>
         </configuration>
       </plugin>
     </plugins>

@@ -95,4 +95,17 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- These tests send gigabytes through TLS, and only the optimising compiler uses the processor's AES. -->
+          <argLine>${test.jvm.args} -XX:TieredStopAtLevel=4 -XX:CompilerThreadPriority=-1</argLine>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
 </project>

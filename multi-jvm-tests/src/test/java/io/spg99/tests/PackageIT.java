@@ -89,7 +89,7 @@ class PackageIT {
         builder.environment().put("XDG_CACHE_HOME", directory.resolve("cache").toString());
         // What a first start records for later ones takes longer than this test.
         builder.environment().put("SPG99_TRAINING", "off");
-        builder.environment().put("SPG99_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        builder.environment().put("SPG99_JAVA_OPTS", "-XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-1");
         return builder;
     }
 

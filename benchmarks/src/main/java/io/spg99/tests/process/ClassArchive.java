@@ -59,13 +59,17 @@ final class ClassArchive {
                 .orElse(List.of());
     }
 
-    private static Process begin(String classPath, List<String> options, List<String> arguments) throws IOException {
+    private static Process begin(
+            String classPath, List<String> options, List<String> arguments, Map<String, String> environment)
+            throws IOException {
         List<String> command = new ArrayList<>(List.of(JavaProcess.java()));
         command.addAll(JavaProcess.ownOptions());
         command.addAll(options);
         command.addAll(List.of("-cp", classPath, "io.spg99.cluster.cli.Main"));
         command.addAll(arguments);
-        return new ProcessBuilder(command).redirectErrorStream(true).start();
+        ProcessBuilder builder = new ProcessBuilder(command);
+        builder.environment().putAll(environment);
+        return builder.redirectErrorStream(true).start();
     }
 
     /**
@@ -125,18 +129,20 @@ final class ClassArchive {
         }
     }
 
+    /** The trial start uses a bucket if it can, because the client of S3 has thousands of classes. */
     private static void make(String classPath, Path archive) throws IOException {
         Path data = DevProcess.temporaryDirectory();
         Path aside = archive.resolveSibling("new.aot");
         Files.deleteIfExists(aside);
-        try {
+        try (FarBucket bucket = FarBucket.isInstalled() ? FarBucket.start(data.resolve("s3")) : null) {
             List<String> arguments = new ArrayList<>(List.of("dev", "--data"));
             arguments.add(data.resolve("data").toString());
             arguments.addAll(List.of("--http-port", "0", "--gateway-port", "0", "--train", String.valueOf(WAKES)));
             Process training = begin(
                     classPath,
                     List.of("-Dspg99.prepared=" + System.getProperty("spg99.prepared"), "-XX:AOTCacheOutput=" + aside),
-                    arguments);
+                    arguments,
+                    bucket == null ? Map.of() : bucket.environment("training"));
             ProcessOutput output = ProcessOutput.of(training);
             if (!ChildProcess.awaitOrKill(training, LIMIT)) {
                 FAILURES.put(

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** SPG99's command line in a JVM of its own, on this JVM's class path and with this JVM's options. */
 public final class JavaProcess {
@@ -79,7 +80,7 @@ public final class JavaProcess {
     static List<String> ownOptions() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option ->
-                        option.startsWith("-X") || option.startsWith("--") || option.startsWith("-Dio.netty."))
+                        Stream.of("-X", "--", "-Dio.netty.", "-Djdk.tls.").anyMatch(option::startsWith))
                 .toList();
     }
 

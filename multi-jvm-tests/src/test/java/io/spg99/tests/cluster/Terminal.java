@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 /** A shell on one machine. Its {@code spg99} is the package's launcher, or the checkout's if there is no package. */
 final class Terminal {
 
-    private static final String JAVA_OPTIONS = "-Xmx400m -XX:TieredStopAtLevel=1";
+    /** The launcher lowers the compilers' priority because of the second one, and the first must not wait. */
+    private static final String JAVA_OPTIONS = "-Xmx400m -XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-15";
 
     private final List<String> wrapper;
     private final Path home;

@@ -61,6 +61,14 @@ final class Cells {
                 : text;
     }
 
+    /** An import that follows its source has an error while no change arrives. */
+    static Json importStatus(Json mark) {
+        return mark.get("status").text().equals("following")
+                        && !mark.get("error").isNull()
+                ? Json.of("stalled")
+                : mark.get("status");
+    }
+
     private static String unfinishedImport(Json mark) {
         return "%s (from %s)%s"
                 .formatted(

@@ -117,6 +117,7 @@ final class DatabaseCommands {
                         .option("--from SOURCE", "A dump file or a connection string; env:NAME or - reads the string.")
                         .option("--check", "Change nothing, and list what will not carry over.")
                         .option("--follow", "Then follow the source until 'db cutover'. Run it again to see the lag.")
+                        .option("--verify HOW", "Compare checksums (default), or only counts, which is faster.")
                         .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
                         .option("--exclude-schema LIST", "The schemas to leave out, with commas.")
                         .option("--exclude-extension LIST", "The extensions to leave out, with commas."))
@@ -144,9 +145,10 @@ final class DatabaseCommands {
                                 "TENANT/DB",
                                 "Finish 'db import --follow' once its source is quiet.",
                                 call -> FollowCommands.cutover(call))
+                        .option("--check", "Only compare all tables with the source, which may be in use.")
                         .option("--abort", "Give up instead: stop following, and clean the source.")
                         .option("--from SOURCE", "Reach the source with this connection string, not the import's."))
-                .examples("acme/shop", "acme/shop --abort");
+                .examples("acme/shop --check", "acme/shop", "acme/shop --abort");
     }
 
     private static void list(Call call) {
@@ -169,8 +171,7 @@ final class DatabaseCommands {
     /** Leaves out the optional columns in which no database has a value. */
     private static void print(Output output, List<Json> databases) {
         if (output.isTable()) {
-            databases.forEach(database ->
-                    database.with("import_status", database.get("import").get("status")));
+            databases.forEach(database -> database.with("import_status", Cells.importStatus(database.get("import"))));
         }
         Stream<String> used = OPTIONAL_COLUMNS.stream()
                 .filter(column -> databases.stream()

@@ -64,13 +64,17 @@ final class FollowCommands {
     }
 
     private static void showLag(Call call, Optional<Endpoint> source, Progress progress) {
-        long lag = new Following(new ImportApi(call), source, progress).catchUp();
+        long lag = following(call, source, progress).catchUp();
         call.output()
                 .text(
                         ("%1$s is following its source. Lag: %2$s. To move, stop the application and run"
                                         + " 'spg99 db cutover %1$s'.")
                                 .formatted(call.database(), Progress.bytes(lag)),
                         Json.object().with("status", Target.FOLLOWING).with("lag_bytes", lag));
+    }
+
+    private static Following following(Call call, Optional<Endpoint> source, Progress progress) {
+        return new Following(new ImportApi(call), source, call.caller().environment(), progress);
     }
 
     /** Returns why the operator does not allow the source's address. */
@@ -97,7 +101,11 @@ final class FollowCommands {
 
     static void cutover(Call call) throws IOException {
         Progress progress = ImportCommand.progress(call.caller());
-        Following following = new Following(new ImportApi(call), givenSource(call), progress);
+        Following following = following(call, givenSource(call), progress);
+        if (call.has("--check")) {
+            check(call, following);
+            return;
+        }
         if (call.has("--abort")) {
             following.giveUp().ifPresent(remains -> {
                 throw Failure.failed("the import was given up. " + remains);
@@ -116,6 +124,27 @@ final class FollowCommands {
             ImportCommand.clearStatus(call.caller());
         }
         call.output().text(dsn.uri(), Json.object().with("uri", dsn.uri()));
+    }
+
+    private static void check(Call call, Following following) {
+        if (call.has("--abort")) {
+            throw Failure.wrongCall("--check and --abort exclude each other");
+        }
+        long tables;
+        try {
+            tables = following.compare();
+        } finally {
+            ImportCommand.clearStatus(call.caller());
+        }
+        call.output()
+                .text(
+                        String.format(
+                                Locale.ROOT,
+                                "%1$s has the source's schema, and the same contents in %2$,d tables. To move, stop the"
+                                        + " application and run 'spg99 db cutover %1$s'.",
+                                call.database(),
+                                tables),
+                        Json.object().with("status", Target.FOLLOWING).with("equal_tables", tables));
     }
 
     /** Cleans the source of a database that is about to be deleted, or says what remains there. */
@@ -140,7 +169,7 @@ final class FollowCommands {
 
     private static String giveUp(Call call, String remains) {
         try {
-            return new Following(new ImportApi(call), Optional.empty(), ImportCommand.progress(call.caller()))
+            return following(call, Optional.empty(), ImportCommand.progress(call.caller()))
                     .giveUp()
                     .orElse("The import's replication slot and publication were removed from its source.");
         } catch (Failure | TransferFailure e) {

@@ -3,6 +3,7 @@ package io.spg99.client;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Platform;
 import io.spg99.client.transfer.Target;
+import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -48,11 +49,25 @@ final class ImportApi implements Platform {
 
     @Override
     public String create(String source) {
+        return create(source, Optional.empty());
+    }
+
+    @Override
+    public String create(String source, Optional<String> locale) {
         String shown = Cells.plain(source.substring(Math.max(0, source.length() - SOURCE_LENGTH)));
         Json body = SettingOptions.read(call)
                 .with("name", name.database())
                 .with(FIELD, Json.object().with("source", shown));
+        String field = DatabaseSetting.LOCALE.field();
+        boolean fromSource = locale.isPresent() && !body.has(field);
+        if (fromSource) {
+            body.with(field, locale.get());
+        }
         Api.Answer answer = call.api().send("POST", name.listPath(), body.line());
+        // An older platform has no locales. The import then warns of the other sort order.
+        if (fromSource && answer.text().contains("unknown field \\\"" + field)) {
+            return create(source, Optional.empty());
+        }
         if (answer.good()) {
             return Json.parse(answer.text()).get("id").text();
         }

@@ -9,6 +9,7 @@ import io.spg99.client.transfer.ServerSource;
 import io.spg99.client.transfer.Source;
 import io.spg99.client.transfer.file.FileSource;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.SortOrder;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -58,9 +60,27 @@ final class ImportCommand {
     /** Returns the findings for the database that the call would create. */
     static List<Finding> check(Call call, Source source) {
         Json locale = SettingOptions.read(call).get(DatabaseSetting.LOCALE.field());
-        return locale.isNull() || DatabaseSetting.isReset(locale.text())
-                ? Import.check(source)
-                : Import.check(source, locale.text());
+        List<Finding> findings = new ArrayList<>(checkName(call));
+        if (locale.isNull()) {
+            findings.addAll(Import.check(source));
+        } else {
+            findings.addAll(Import.check(
+                    source, DatabaseSetting.isReset(locale.text()) ? SortOrder.CODE_POINTS : locale.text()));
+        }
+        return findings;
+    }
+
+    /** A source can be checked before there is a platform. */
+    private static List<Finding> checkName(Call call) {
+        try {
+            return Import.checkName(new ImportApi(call));
+        } catch (Failure e) {
+            return List.of(new Finding(
+                    Finding.Severity.NOTE,
+                    "name",
+                    "The platform was not asked whether the name is free.",
+                    e.getMessage() + "."));
+        }
     }
 
     private static Source source(Call call, String from, ImportOptions options) {
@@ -110,8 +130,15 @@ final class ImportCommand {
         if (!jobs.matches("[1-9]\\d?") || Integer.parseInt(jobs) > MAX_JOBS) {
             throw Failure.wrongCall("--jobs %s: must be a number from 1 to %d".formatted(jobs, MAX_JOBS));
         }
+        String verify = call.value("--verify").orElse("checksums").toLowerCase(Locale.ROOT);
+        if (!verify.matches("checksums?|counts?")) {
+            throw Failure.wrongCall("--verify %s: must be checksums or counts".formatted(verify));
+        }
         return new ImportOptions(
-                Integer.parseInt(jobs), names(call, "--exclude-schema"), names(call, "--exclude-extension"));
+                Integer.parseInt(jobs),
+                names(call, "--exclude-schema"),
+                names(call, "--exclude-extension"),
+                verify.startsWith("checksum"));
     }
 
     private static List<String> names(Call call, String option) {
@@ -182,7 +209,10 @@ final class ImportCommand {
                 result.rows(),
                 result.tables(),
                 Progress.time(time),
-                result.compared() ? " Every table has as many rows as at the source." : "",
+                result.compared()
+                        ? " Every table has as many rows as at the source"
+                                + (result.checksums() ? ", and the same checksum." : ".")
+                        : "",
                 name));
         Json database = call.api().get(name.path());
         DatabaseSummary.print(call.output(), database);

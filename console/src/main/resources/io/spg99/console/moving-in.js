@@ -43,9 +43,12 @@ export function invitationView(tenant, taken) {
   </section>`;
 }
 
+/** An import that follows its source has an error while no change arrives. @param {UnfinishedImport} unfinished */
+const shownStatus = ({ status, error }) => (status === 'following' && error ? 'stalled' : status);
+
 /** What to do, in the few words for which a list has room. @param {UnfinishedImport} unfinished */
-export function briefView({ status }) {
-  return html`<div><small>${t(`import_brief_${status}`)}</small></div>`;
+export function briefView(unfinished) {
+  return html`<div><small>${t(`import_brief_${shownStatus(unfinished)}`)}</small></div>`;
 }
 
 /** Only the command line can remove the replication slot from the source. @param {Name} database that follows its source */
@@ -54,14 +57,16 @@ export function deleteWarning(database) {
 }
 
 /** @param {Name} database @param {UnfinishedImport} unfinished */
-export function unfinishedView(database, { status, source, started_at, error }) {
+export function unfinishedView(database, unfinished) {
+  const { source, started_at, error } = unfinished;
+  const status = shownStatus(unfinished);
   const retry = importCommand(database) + (source.endsWith(FOLLOW_SUFFIX) ? ' --follow' : '');
   const command = status === 'following' ? `spg99 db cutover ${argumentFor(database)}` : retry;
   return html`<section class="card unfinished">
     <h2>${t('import_unfinished')}</h2>
     <p role="status">${t(`import_${status}`, { source: source.replace(FOLLOW_SUFFIX, '') })} ${t('import_closed')}</p>
     ${error ? html`<p class="problem" lang="en">${error}</p>` : nothing}
-    ${status === 'running' ? nothing : html`<p>${status === 'following' ? t('import_cut_over') : t('import_retry')}</p>${commandView(command)}`}
+    ${['running', 'stalled'].includes(status) ? nothing : html`<p>${status === 'following' ? t('import_cut_over') : t('import_retry')}</p>${commandView(command)}`}
     <p class="hint" title=${moment(started_at)}>${t('import_started', { ago: ago(started_at), page: MANUAL_PAGE })}</p>
   </section>`;
 }

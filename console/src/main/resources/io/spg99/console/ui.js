@@ -208,7 +208,8 @@ export function copyButton(text) {
 
 /** During a restore or an import, a database has the state "creating". @param {import('./types.js').Database} database */
 export function shownState({ state, restoring, import: unfinished }) {
-  return state === 'deleting' ? state : unfinished ? `import_${unfinished.status}` : restoring ? 'restoring' : state;
+  const status = unfinished?.status === 'following' && unfinished.error ? 'stalled' : unfinished?.status;
+  return state === 'deleting' ? state : status ? `import_${status}` : restoring ? 'restoring' : state;
 }
 
 /** The present state of a database, which is unknown while the platform is lost. @param {string} state */

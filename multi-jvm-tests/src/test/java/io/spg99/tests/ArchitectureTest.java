@@ -85,7 +85,7 @@ class ArchitectureTest {
             new MavenModule(
                     "control-api",
                     "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog lifecycle.job lifecycle.diff"
-                            + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling",
+                            + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling lifecycle.follow",
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "operations",

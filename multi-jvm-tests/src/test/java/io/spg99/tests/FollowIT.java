@@ -51,6 +51,8 @@ class FollowIT {
     private final Cli cli;
     private final List<Process> programs = new ArrayList<>();
     private String user = "postgres";
+    private String password = SourceServer.PASSWORD;
+    private String builds = "";
 
     FollowIT(DevProcess dev) throws IOException {
         this.dev = dev;
@@ -103,6 +105,7 @@ class FollowIT {
             load = load(source);
             awaitFollowing(source);
 
+            assertAWrongValueIsFoundUnderLoad();
             Cli.Outcome moved = cutOver(source, load, ledger);
 
             assertEquals(cli.run("dsn", cli.name(NAME)).good().out(), moved.out());
@@ -111,6 +114,20 @@ class FollowIT {
             ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())
                     .verify();
             assertFalse(Files.readString(dev.data().resolve("logs/spg99.log")).contains(SourceServer.PASSWORD));
+        }
+    }
+
+    /** pgbench is updating this table. The comparison of the cutover that follows must find no difference. */
+    private void assertAWrongValueIsFoundUnderLoad() throws Exception {
+        executeHere("UPDATE pgbench_accounts SET bid = -bid WHERE aid <= 3");
+        assertFailure(cutover("--check").await(), "the contents of public.pgbench_accounts differ");
+        executeHere("UPDATE pgbench_accounts SET bid = abs(bid) WHERE aid <= 3");
+    }
+
+    private void executeHere(String sql) throws SQLException {
+        try (Connection copy = cli.connectAsImport(NAME);
+                Statement statement = copy.createStatement()) {
+            statement.execute(sql);
         }
     }
 
@@ -178,6 +195,13 @@ class FollowIT {
         source.execute(database, "ALTER ROLE mover REPLICATION");
         assertContains(follow(source, database).good().err(), "unlogged tables are not followed");
 
+        source.execute(
+                database,
+                "ALTER ROLE mover PASSWORD 'rotated'; SELECT pg_terminate_backend(active_pid)"
+                        + " FROM pg_replication_slots WHERE database = current_database(); INSERT INTO item VALUES (0)");
+        password = "rotated";
+        follow(source, database).good();
+
         source.execute(database, "ALTER TABLE item ADD note text; INSERT INTO item VALUES (1, 'new')");
         assertFailure(follow(source, database), "schema at the source has changed", "table public.item was altered");
         assertFailure(cutover().await(), "table public.item was altered", "--abort");
@@ -200,20 +224,58 @@ class FollowIT {
         source.execute("postgres", "DROP ROLE mover");
     }
 
+    @Test
+    void givenChangesThatReplicationDoesNotCarry_thenTheCutoverRefuses_andABrokenFollowSaysSo() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        String database = "not_carried";
+        source.createDatabase(database, "");
+        // The table is too large to be compared only because it is small.
+        source.execute(database, """
+                CREATE TABLE price (id int PRIMARY KEY, amount int, filler text);
+                INSERT INTO price SELECT id, 5, repeat('x', 1500) FROM generate_series(1, 6000) id;
+                CREATE VIEW cheap AS SELECT id FROM price; SELECT lo_from_bytea(77, 'old')""");
+        follow(source, database).good();
+
+        source.execute(database, "ALTER VIEW cheap SET (security_invoker)");
+        assertFailure(cutover().await(), "view public.cheap was altered");
+
+        source.execute(database, """
+                ALTER VIEW cheap RESET (security_invoker); SELECT lo_put(77, 0, 'new');
+                ALTER TABLE price ALTER amount TYPE int USING amount * 100""");
+        assertFailure(cutover().await(), "the contents of large objects, public.price differ");
+        assertTrue(cli.show(NAME).at("/import/error").isNull());
+
+        source.execute(
+                database, "ALTER TABLE price ADD note text; INSERT INTO price VALUES (0); ALTER TABLE price DROP note");
+        String id = cli.show(NAME).get("id").asText();
+        await(
+                "health names the import",
+                () -> dev.api().get("/v2/health").body().toString().contains(id));
+        assertContains(cli.show(NAME).at("/import/error").asText(), "A change does not fit", "--abort");
+        assertContains(cli.run("db", "list").good().out(), "stalled");
+
+        cutover("--abort").await().good();
+        assertEquals(List.of(), leftAt(source, database));
+        await(
+                "health forgets it",
+                () -> !dev.api().get("/v2/health").body().toString().contains(id));
+    }
+
     private Cli.Outcome follow(SourceServer source, String database) throws IOException, InterruptedException {
+        builds = source.builds();
         return cli.run(
-                Map.of("SPG99_POSTGRES_BUILDS", source.builds()),
+                Map.of("SPG99_POSTGRES_BUILDS", builds),
                 "db",
                 "import",
                 cli.name(NAME),
                 "--from",
-                source.dsn(database).replace("//postgres:", "//" + user + ":"),
+                source.dsn(database).replace("postgres:" + SourceServer.PASSWORD, user + ":" + password),
                 "--follow");
     }
 
     private Cli.Running cutover(String... options) throws IOException {
         Cli.Running running = cli.start(
-                Map.of(),
+                Map.of("SPG99_POSTGRES_BUILDS", builds),
                 Stream.concat(Stream.of("db", "cutover", cli.name(NAME)), Stream.of(options))
                         .toArray(String[]::new));
         programs.add(running.process());

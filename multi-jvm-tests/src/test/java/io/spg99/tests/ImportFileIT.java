@@ -157,6 +157,40 @@ class ImportFileIT {
     }
 
     @Test
+    void givenAScriptThatPsqlWouldLoad_whenImported_thenItArrivesAndALaggingSequenceIsNamed() throws Exception {
+        Path file = Files.writeString(directory.resolve("dump"), """
+                --
+                -- PostgreSQL database dump
+                --
+                \\set ON_ERROR_STOP on
+                \\c postgres
+                CREATE DATABASE pets LOCALE 'sv_SE.UTF-8';
+                ALTER DATABASE pets SET timezone TO 'Asia/Tokyo';
+                SET timezone = 'America/Lima';
+                \\c pets;
+                SET default_with_oids = true; SET check_function_bodies = off;
+                CREATE PROCEDURAL LANGUAGE plpgsql;
+                CREATE EXTENSION IF NOT EXISTS unaccent WITH SCHEMA extensions;
+                SELECT pg_catalog.set_config('search_path', '', false);
+                CREATE FUNCTION public.plain(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
+                CREATE TABLE public.pet (id serial, name text, born timestamptz, key text GENERATED ALWAYS AS (public.plain(name)) STORED);
+                INSERT INTO public.pet VALUES (1, 'Älg', '2026-02-01 09:00'), (2, 'Zebra', NULL);
+                ALTER TABLE public.pet ENABLE ROW LEVEL SECURITY;
+                CREATE POLICY all_pets ON public.pet TO keeper USING (true);
+                """);
+
+        Cli.Outcome outcome = load(file, "file_script").good();
+
+        assertContains(outcome.err(), "may be truncated", "by ICU", "SELECT setval('public.pet_id_seq', 2);");
+        try (Connection copy = cli.connect("file_script")) {
+            assertEquals(List.of("Zebra", "Alg"), FirstColumn.strings(copy, "SELECT key FROM pet ORDER BY name"));
+            assertEquals("2026-02-01 00:00:00 Ol f", FirstColumn.text(copy, """
+                    SELECT concat_ws(' ', born AT TIME ZONE 'UTC', unaccent('Öl'), pg_has_role('keeper', 'USAGE'))
+                    FROM pet WHERE id = 1"""));
+        }
+    }
+
+    @Test
     void givenATruncatedArchiveOrAPsqlCommand_whenImported_thenNoDatabaseIsCreated() throws Exception {
         Path file = dump(SourceServer.shared(17), LATIN, "pg_dump -Fc -f dump");
         byte[] whole = Files.readAllBytes(file);

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -152,6 +153,7 @@ class ImportIT {
         source.execute("latin", """
                 SET ROLE latin_owner;
                 CREATE UNLOGGED TABLE "größe" (id serial PRIMARY KEY, name text);
+                CREATE TABLE keys AS SELECT jsonb '{"äöü": 1, "abcd": 2}';
                 INSERT INTO "größe" (name) VALUES ('Ærø ÿ §'), ('naïve');
                 GRANT SELECT ON "größe" TO "latin_user";
                 ALTER DATABASE latin SET default_transaction_read_only = on;
@@ -174,10 +176,13 @@ class ImportIT {
         try (Connection old = source.connect("latin");
                 Connection copy = cli.connect("latin")) {
             Map<String, String> expected = Checksums.of(old);
+            Map<String, String> actual = Checksums.of(copy);
             expected.remove("internal.secret");
-            assertEquals(expected, Checksums.of(copy));
+            // jsonb orders its keys by their length in bytes.
+            assertNotEquals(expected.remove("public.keys"), actual.remove("public.keys"));
+            assertEquals(expected, actual);
             assertEquals("Ærø ÿ §", FirstColumn.text(copy, "SELECT name FROM \"größe\" WHERE id = 1"));
-            assertEquals("p t t t on", FirstColumn.text(copy, """
+            assertEquals("p t t t off", FirstColumn.text(copy, """
                     SELECT concat_ws(' ', relpersistence, relowner = current_user::regrole,
                         has_table_privilege('latin_user', oid, 'SELECT'), pg_has_role('latin_user', 'rds_iam', 'USAGE'),
                         current_setting('default_transaction_read_only'))
@@ -198,6 +203,8 @@ class ImportIT {
                 CREATE UNLOGGED TABLE cache (id int);
                 CREATE TABLE item (name text COLLATE "xx_XX", size int GENERATED ALWAYS AS (1) VIRTUAL) TABLESPACE fast;
                 CREATE FUNCTION absolute(int) RETURNS int LANGUAGE internal AS 'int4abs';
+                CREATE SCHEMA auth; CREATE TABLE auth.users (id int PRIMARY KEY);
+                CREATE TABLE child (id int REFERENCES auth.users);
                 CREATE PUBLICATION everything FOR ALL TABLES;
                 ALTER DATABASE checked SET log_statement = 'none'""");
         List<String> before;
@@ -205,7 +212,9 @@ class ImportIT {
             before = Checksums.schema(old);
         }
 
-        Cli.Outcome outcome = start(source, "checked", "--check", "-o", "json").await();
+        Cli.Outcome outcome = start(
+                        source, "checked", "--check", "--exclude-schema", "auth", "--locale", "C", "-o", "json")
+                .await();
 
         assertEquals(1, outcome.exitCode(), outcome::toString);
         List<String> findings = new ArrayList<>();
@@ -221,6 +230,7 @@ class ImportIT {
                 "blocker object .*: function public.absolute\\(integer\\)\\.",
                 "blocker version .*: public.item \\(virtual generated column\\)\\.",
                 "warning collation .*: xx_XX\\.",
+                "blocker option .*: constraint .* on table public.child needs .*",
                 "warning collation .* locale de\\..*",
                 "warning unlogged .*: public.cache\\.",
                 "warning replication .*: publication everything\\.",
@@ -322,6 +332,7 @@ class ImportIT {
         }
         source.execute("killed", "DELETE FROM item");
         assertContains(start(source, "killed").await().err(), "already exists");
+        assertContains(start(source, "killed", "--check").await().out(), "blocker", "already exists");
         try (Connection copy = cli.connect("killed")) {
             assertEquals(100, FirstColumn.number(copy, "SELECT count(*) FROM item"));
         }
@@ -353,6 +364,83 @@ class ImportIT {
         assertTrue(children.stream().allMatch(child -> child.info().command().isEmpty()));
         try (Stream<Path> left = Files.list(cli.temporaryFiles())) {
             assertEquals(List.of(), left.toList());
+        }
+    }
+
+    @Test
+    void givenAChangedValueWithAnEqualRowCount_thenTheImportFailsAndNamesTheTable() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("altered", "");
+        source.execute("altered", """
+                CREATE FUNCTION here(int) RETURNS boolean IMMUTABLE LANGUAGE sql
+                    AS 'SELECT $1 = 77 AND starts_with(session_user, ''tnt_'')';
+                CREATE TABLE same AS SELECT generate_series(1, 100) AS id;
+                CREATE TABLE price (id int, result boolean GENERATED ALWAYS AS (here(id)) STORED);
+                INSERT INTO price TABLE same""");
+
+        Cli.Outcome outcome = start(source, "altered").await();
+
+        assertEquals(1, outcome.exitCode(), outcome::toString);
+        assertContains(outcome.err(), "the values differ from the source's in public.price. ");
+        assertUnfinished("altered", "failed");
+        assertContains(
+                start(source, "altered", "--verify", "counts").await().good().err(), "rows as at the source. ");
+    }
+
+    /** The platform lacks this locale. The locale C has cents too, but would read "12,50" as 1,250. */
+    @Test
+    void givenMoneyOfAnotherLocale_thenItKeepsItsValueOrTheImportRefuses() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.installLocale("es_AR");
+        source.createDatabase("pesos", "");
+        source.execute("pesos", """
+                CREATE TABLE fee (id int PRIMARY KEY, amount money); INSERT INTO fee VALUES (1, 12.50);
+                ALTER DATABASE pesos SET lc_monetary = 'es_AR'""");
+
+        assertContains(start(source, "pesos", "--follow").await().err(), "nothing was copied", "public.fee.amount");
+        assertContains(start(source, "pesos").await().good().err(), "keep their values", "public.fee.amount");
+
+        try (Connection copy = cli.connect("pesos")) {
+            assertEquals("12.50", FirstColumn.text(copy, "SELECT amount::numeric FROM fee"));
+        }
+    }
+
+    @Test
+    void givenAPolicyOnTheOwnersName_thenThatRoleKeepsItsLoginAndTheNewOwnerItsPath() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.execute("postgres", "CREATE USER named PASSWORD 'by-name'");
+        source.createDatabase("by_name", "OWNER named");
+        source.execute("by_name", """
+                SET ROLE named; CREATE SCHEMA named; CREATE TABLE note AS SELECT current_user AS author;
+                ALTER TABLE note ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+                CREATE POLICY own ON note USING (author = current_user)""");
+
+        assertContains(start(source, "by_name").await().good().err(), "policies of these tables: named.note");
+
+        try (Connection owner = cli.connect("by_name");
+                Connection named =
+                        DriverManager.getConnection(dev.jdbcUrl("by_name"), "named." + dev.user(), "by-name")) {
+            assertEquals(List.of("named"), FirstColumn.strings(named, "TABLE note"));
+            assertEquals("named", FirstColumn.text(owner, "SELECT current_schema()"));
+        }
+    }
+
+    /** Version 15 has built the index with the session's search_path, and version 17 does not. */
+    @Test
+    void givenAnIndexOnAFunctionThatReliesOnThePath_thenTheFunctionGetsThatPath() throws Exception {
+        SourceServer source = SourceServer.shared(15);
+        source.createDatabase("towns", "");
+        source.execute("towns", """
+                CREATE EXTENSION unaccent;
+                CREATE FUNCTION plain(text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT unaccent($1)';
+                CREATE TABLE town AS SELECT 'Köln' AS name; CREATE INDEX ON town (plain(name))""");
+
+        assertContains(start(source, "towns").await().good().err(), "search_path as their own", "public.plain(text)");
+
+        try (Connection copy = cli.connect("towns");
+                Statement statement = copy.createStatement()) {
+            statement.execute("REINDEX TABLE town");
+            assertEquals("Köln", FirstColumn.text(copy, "SELECT name FROM town WHERE plain(name) = 'Koln'"));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.tests;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.Programs;
@@ -79,11 +81,33 @@ public final class SourceServer implements AutoCloseable {
     private void run(String program, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(program(program).toString(), "--pgdata=" + data));
         command.addAll(List.of(arguments));
-        Programs.run(user, command, Map.of("LC_ALL", "C.UTF-8", "PATH", "/usr/bin:/bin"), "", Limits.HANG);
+        Programs.run(
+                user,
+                command,
+                Map.of("LC_ALL", "C.UTF-8", "PATH", "/usr/bin:/bin", "LOCPATH", home + ":/usr/lib/locale"),
+                "",
+                Limits.HANG);
     }
 
     private void control(String action) throws IOException {
         run("pg_ctl", "--log=" + home.resolve("log"), "--mode=fast", action);
+    }
+
+    /** Gives this server, and no other program, a locale of the C library in the encoding LATIN1. */
+    public void installLocale(String name) throws IOException {
+        assumeTrue(Files.exists(Path.of("/usr/share/i18n/locales", name)), "Debian's package locales is not installed");
+        Programs.run(
+                user,
+                List.of(
+                        "/usr/bin/localedef",
+                        "-i",
+                        name,
+                        "-f",
+                        "ISO-8859-1",
+                        home.resolve(name).toString()),
+                Map.of("PATH", "/usr/bin:/bin"),
+                "",
+                Limits.HANG);
     }
 
     public void restart() throws IOException {

@@ -4,13 +4,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Runs ANALYZE on the tables of an imported database, and counts their rows, over several connections. */
+/** Runs ANALYZE on the tables of an imported database, and reads their row counts and checksums, over several connections. */
 public final class Analysis {
 
     private interface Task {
@@ -22,7 +20,11 @@ public final class Analysis {
     private Analysis() {}
 
     public static RowCounts run(Target target, ImportOptions options, Progress progress) {
-        Map<String, Long> counts = new ConcurrentHashMap<>();
+        return run(target, options, Checksum.NONE, progress);
+    }
+
+    static RowCounts run(Target target, ImportOptions options, Checksum method, Progress progress) {
+        Queue<RowCounts.Part> parts = new ConcurrentLinkedQueue<>();
         Queue<Task> tasks = new ConcurrentLinkedQueue<>();
         AtomicLong counted = new AtomicLong();
         List<Background<Boolean>> helpers = new ArrayList<>();
@@ -39,20 +41,20 @@ public final class Analysis {
             List<Table> tables = Table.all(connection, options);
             for (Table table : tables) {
                 tasks.add(own -> {
-                    counts.merge(table.root(), RowCounts.countAsOwner(own, table), Long::sum);
+                    parts.add(RowCounts.readAsOwner(own, table, method));
                     counted.addAndGet(table.bytes());
                 });
             }
-            counts.put(RowCounts.LARGE_OBJECTS, RowCounts.largeObjects(connection));
+            tasks.add(own -> parts.add(RowCounts.largeObjects(own, method)));
             long total = tables.stream().mapToLong(Table::bytes).sum();
-            progress.step("Analyzing and counting", total, counted::get).during(() -> {
+            progress.step("Analyzing and comparing", total, counted::get).during(() -> {
                 for (int i = 1; i < options.jobs(); i++) {
                     helpers.add(new Background<>(DOING, () -> help(target, tasks)));
                 }
                 work(connection, tasks);
                 helpers.forEach(Background::join);
             });
-            return new RowCounts(counts);
+            return RowCounts.sumOf(parts, method);
         } catch (SQLException e) {
             throw TransferFailure.of(DOING, e);
         } finally {

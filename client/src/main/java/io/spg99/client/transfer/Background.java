@@ -38,6 +38,13 @@ public final class Background<T> implements AutoCloseable {
         }
     }
 
+    /** Throws the failure of the work if it has ended with one. */
+    void joinIfDone() {
+        if (task.isDone()) {
+            join();
+        }
+    }
+
     /** Waits a little for the thread, so that a program that it runs has ended before its files are removed. */
     @Override
     public void close() {

@@ -14,9 +14,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The {@code pg_dump} and {@code pg_restore} of one PostgreSQL version on this machine. */
+/** The {@code pg_dump}, {@code pg_restore} and {@code psql} of one PostgreSQL version on this machine. */
 public final class ClientPrograms {
 
     /** The major version of the platform's databases. Its programs write what those understand best. */
@@ -55,6 +56,17 @@ public final class ClientPrograms {
                 .min(Comparator.comparing((ClientPrograms programs) -> programs.major > best)
                         .thenComparingInt(programs -> Math.abs(programs.major - best)))
                 .orElseThrow(() -> missing(oldestMajor, found));
+    }
+
+    /** Returns the programs of this version and no other. */
+    public static ClientPrograms exactly(Map<String, String> environment, int major) {
+        return directories(environment).stream()
+                .filter(directory -> major(directory, environment) == major)
+                .findFirst()
+                .map(directory -> new ClientPrograms(directory, major, environment))
+                .orElseThrow(() -> new TransferFailure(
+                        "this needs pg_dump %1$d, as the import has used; 'spg99 postgres add --version %1$d' installs it"
+                                .formatted(major)));
     }
 
     private static TransferFailure missing(int oldestMajor, List<ClientPrograms> found) {
@@ -142,7 +154,12 @@ public final class ClientPrograms {
 
     /** Runs a program that connects to no server. If {@code reader} returns before the end, the program is ended. */
     public <T> T read(String program, List<String> arguments, Output<T> reader) {
-        try (RunningProgram running = start(program, Optional.empty(), arguments, line -> {})) {
+        return read(program, Optional.empty(), arguments, reader);
+    }
+
+    /** The same as {@link #read(String, List, Output)}, for a program that may connect to a server. */
+    public <T> T read(String program, Optional<Endpoint> server, List<String> arguments, Output<T> reader) {
+        try (RunningProgram running = start(program, server, arguments, line -> {})) {
             T result = reader.read(running.output());
             if (running.output().read() < 0) {
                 running.await();
@@ -151,6 +168,33 @@ public final class ClientPrograms {
         } catch (IOException e) {
             throw new TransferFailure("cannot read the output of %s: %s".formatted(program, e.getMessage()));
         }
+    }
+
+    /** Runs a query with psql, and returns its rows. NULL is the empty string. */
+    List<List<String>> query(Endpoint server, String query, int columns) {
+        if (!Files.isExecutable(directory.resolve("psql"))) {
+            return directories(environment).stream()
+                    .filter(other -> Files.isExecutable(other.resolve("psql")))
+                    .findFirst()
+                    .map(other -> new ClientPrograms(other, 0, environment).query(server, query, columns))
+                    .orElseThrow(() -> new TransferFailure(
+                            "this needs psql beside pg_dump, and 'spg99 postgres add' installs both"));
+        }
+        List<String> values = List.of(read(
+                        "psql",
+                        Optional.of(server.with("client_encoding", "UTF8")),
+                        List.of(
+                                "--no-psqlrc",
+                                "--no-align",
+                                "--tuples-only",
+                                "--field-separator-zero",
+                                "--record-separator-zero",
+                                "--command=" + query),
+                        output -> new String(output.readAllBytes(), StandardCharsets.UTF_8))
+                .split("\0", -1));
+        return IntStream.range(0, values.size() / columns)
+                .mapToObj(row -> values.subList(row * columns, (row + 1) * columns))
+                .toList();
     }
 
     private RunningProgram start(

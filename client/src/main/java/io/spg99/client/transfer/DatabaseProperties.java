@@ -8,6 +8,11 @@ import java.util.Optional;
 /** The comment and the privileges of the database itself, which pg_restore leaves out in an existing database. */
 record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
 
+    /** A cutover finds the privileges that the first copy has granted. */
+    private static final String GRANTEES = """
+            SELECT DISTINCT grantee::regrole FROM pg_database, aclexplode(datacl)
+            WHERE datname = current_database() AND grantor = datdba AND grantee NOT IN (0, datdba)""";
+
     /** @param role empty for PUBLIC */
     record Grant(Optional<String> role, String privilege, boolean grantable) {}
 
@@ -22,7 +27,8 @@ record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
                 Sql.list(
                         source,
                         "SELECT (SELECT rolname FROM pg_roles WHERE oid = grantee), privilege_type, is_grantable"
-                                + " FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba)))" + database,
+                                + " FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba)))" + database
+                                + " ORDER BY 1, 2, 3",
                         row -> new Grant(Optional.ofNullable(row.getString(1)), row.getString(2), row.getBoolean(3))));
     }
 
@@ -34,6 +40,9 @@ record DatabaseProperties(Optional<String> comment, List<Grant> grants) {
                 Sql.execute(connection, "COMMENT ON " + database + " IS " + Sql.literal(comment.get()));
             }
             Sql.execute(connection, "REVOKE ALL ON " + database + " FROM PUBLIC");
+            for (String role : Sql.strings(connection, GRANTEES)) {
+                Sql.execute(connection, "REVOKE ALL ON " + database + " FROM " + role + " CASCADE");
+            }
             for (Grant grant : grants) {
                 if (grant.role().map(roles::isKept).orElse(true)) {
                     Sql.execute(

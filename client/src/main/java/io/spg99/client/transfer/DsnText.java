@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a connection string in either of libpq's forms. An error never repeats the text, which has a password. */
+/** Reads a connection string in either of libpq's forms, or in that of .NET. An error never repeats the text, which has a password. */
 final class DsnText {
 
     private static final Pattern SCHEME = Pattern.compile("(?:jdbc:)?postgres(?:ql)?(?:\\+\\w+)?://");
@@ -25,15 +25,25 @@ final class DsnText {
     private DsnText() {}
 
     static boolean isDsn(String text) {
-        return SCHEME.matcher(text.strip()).lookingAt()
-                || FIRST_KEY.matcher(text.strip()).lookingAt();
+        String bare = PastedDsn.unwrap(text);
+        return SCHEME.matcher(bare).lookingAt()
+                || FIRST_KEY.matcher(bare).lookingAt()
+                || PastedDsn.isDotNet(bare)
+                || PastedDsn.isCommand(bare);
     }
 
     /** Returns libpq's parameters, without those that are empty. */
     static Map<String, String> parse(String dsn) {
-        String text = dsn.strip();
+        String text = PastedDsn.unwrap(dsn);
         Matcher scheme = SCHEME.matcher(text);
-        Map<String, String> parameters = scheme.lookingAt() ? uri(text.substring(scheme.end())) : pairs(text);
+        Map<String, String> parameters;
+        if (scheme.lookingAt()) {
+            parameters = uri(text.substring(scheme.end()));
+        } else if (PastedDsn.isCommand(text)) {
+            parameters = PastedDsn.command(text);
+        } else {
+            parameters = PastedDsn.isDotNet(text) ? PastedDsn.dotNet(text) : pairs(text);
+        }
         parameters.values().removeIf(String::isEmpty);
         return parameters;
     }

@@ -48,13 +48,19 @@ public final class Endpoint {
             "connect_timeout", "connectTimeout",
             "application_name", "ApplicationName");
 
-    /** Overrides what the database or the role may have stored. With row_security off, a policy cannot hide rows. */
+    /**
+     * Overrides what the database or the role may have stored. With row_security off, a policy cannot hide rows. The
+     * last settings give each value the same text on every server, which a {@link Checksum} needs.
+     */
     private static final String SESSION = """
             SELECT pg_catalog.set_config(name, wanted, false) FROM pg_catalog.pg_settings JOIN (VALUES
                 ('search_path', 'pg_catalog'), ('row_security', 'off'), ('default_transaction_read_only', 'off'),
                 ('statement_timeout', '0'), ('lock_timeout', '0'), ('transaction_timeout', '0'),
                 ('idle_session_timeout', '0'), ('idle_in_transaction_session_timeout', '0'),
-                ('standard_conforming_strings', 'on'), ('quote_all_identifiers', 'off')
+                ('standard_conforming_strings', 'on'), ('quote_all_identifiers', 'off'),
+                ('default_transaction_isolation', 'read committed'),
+                ('TimeZone', 'UTC'), ('IntervalStyle', 'postgres'), ('extra_float_digits', '3'),
+                ('bytea_output', 'hex'), ('lc_monetary', 'C')
             ) AS session (name, wanted) USING (name)""";
 
     private final Map<String, String> parameters;

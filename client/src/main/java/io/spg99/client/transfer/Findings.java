@@ -4,6 +4,7 @@ import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
 import io.spg99.settings.SortOrder;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -44,8 +45,7 @@ public final class Findings {
      * @param target the new database's setting {@code locale}
      */
     static List<Finding> sortOrder(String source, String target) {
-        Optional<String> same =
-                CODE_POINT_ORDER.contains(source) ? Optional.of(SortOrder.CODE_POINTS) : new SortOrder().parse(source);
+        Optional<String> same = locale(source);
         if (same.equals(Optional.of(target))) {
             return List.of();
         }
@@ -57,6 +57,28 @@ public final class Findings {
                 "The source sorts text by the locale %s. The new database sorts by %s.".formatted(source, order),
                 same.map("To keep the order, import with --locale %s."::formatted)
                         .orElse("Where the order matters, import with a --locale of the same language.")));
+    }
+
+    /** Returns the setting {@code locale} that sorts like a source's default collation. */
+    public static Optional<String> locale(String source) {
+        return CODE_POINT_ORDER.contains(source) ? Optional.of(SortOrder.CODE_POINTS) : new SortOrder().parse(source);
+    }
+
+    static List<Finding> otherLibrary(String source, Collection<String> partitioned) {
+        List<Finding> findings = new ArrayList<>(List.of(new Finding(
+                NOTE,
+                "collation",
+                ("The source sorts by the C library's %s, and the new database by ICU. Letters have the same order, but"
+                                + " text with spaces, punctuation or symbols can come in another.")
+                        .formatted(source),
+                "Equality and unique keys are the same.")));
+        findings.addAll(Finding.about(
+                partitioned,
+                WARNING,
+                "collation",
+                "These tables are partitioned by ranges of text, and the import fails if ICU puts a row outside its range",
+                "If it does, give the partition key an ICU collation at the source."));
+        return findings;
     }
 
     public static List<Finding> tablespaces(Collection<String> names) {

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.settings.SortOrder;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Comparator;
@@ -9,14 +10,22 @@ import java.util.Optional;
 /** The steps of an import, for any kind of source. */
 public final class Import {
 
-    /** @param compared whether the source knew its row counts, which were then equal */
-    public record Result(int tables, long rows, boolean compared) {}
+    /**
+     * @param compared whether the source knew its row counts, which were then equal
+     * @param checksums whether its checksums were equal too
+     */
+    public record Result(int tables, long rows, boolean compared, boolean checksums) {
+
+        public Result(int tables, long rows, boolean compared) {
+            this(tables, rows, compared, false);
+        }
+    }
 
     private Import() {}
 
     /** Changes nothing. Returns the most serious findings first. */
     public static List<Finding> check(Source source) {
-        return sorted(source.check(TargetFacts.assumed()));
+        return check(source, source.locale().orElse(SortOrder.CODE_POINTS));
     }
 
     /** The same, for a new database with this setting {@code locale}. */
@@ -24,13 +33,24 @@ public final class Import {
         return sorted(source.check(TargetFacts.assumed(locale)));
     }
 
+    /** Returns a blocker if an import must not create a database of the platform's name. */
+    public static List<Finding> checkName(Platform platform) {
+        try {
+            platform.find().ifPresent(existing -> Target.requireReplaceable(platform, existing));
+            return List.of();
+        } catch (TransferFailure e) {
+            return List.of(new Finding(Finding.Severity.BLOCKER, "name", e.getMessage() + ".", ""));
+        }
+    }
+
     /** Creates the database, fills it, and opens it to applications. */
     public static Result run(Source source, Platform platform, ImportOptions options, Progress progress) {
         requirePossible(source, platform, progress);
         source.prepare(progress);
-        try (Target target = Target.create(platform, source.description(), progress)) {
+        try (Target target = Target.create(platform, source.description(), source.locale(), progress)) {
             try {
                 Result result = copy(source, target, options, progress);
+                source.finish(target);
                 target.finish();
                 return result;
             } catch (RuntimeException e) {
@@ -52,7 +72,7 @@ public final class Import {
         }
     }
 
-    /** Fills the target from a prepared source, analyzes it, and compares the row counts. The mark stays. */
+    /** Fills the target from a prepared source, analyzes it, and compares the contents. The mark stays. */
     public static Result copy(Source source, Target target, ImportOptions options, Progress progress) {
         try (Connection connection = target.connect()) {
             show(sorted(source.check(TargetFacts.of(connection))), progress);
@@ -60,13 +80,28 @@ public final class Import {
             throw TransferFailure.of("cannot read the extensions of " + target.name(), e);
         }
         Optional<RowCounts> expected = source.copyInto(target, progress);
-        RowCounts actual = Analysis.run(target, options, progress);
-        List<String> differences =
-                expected.map(counts -> counts.differences(actual)).orElse(List.of());
+        Checksum method = expected.map(RowCounts::method).orElse(Checksum.NONE);
+        RowCounts actual = Analysis.run(target, options, method, progress);
+        expected.ifPresent(counts -> requireEqual(counts, actual));
+        try (Connection connection = target.connect()) {
+            FunctionPaths.takeBack(connection, progress);
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot reset the search_path of the functions", e);
+        }
+        return new Result(actual.tableCount(), actual.rows(), expected.isPresent(), method != Checksum.NONE);
+    }
+
+    private static void requireEqual(RowCounts expected, RowCounts actual) {
+        List<String> differences = expected.differences(actual);
         if (!differences.isEmpty()) {
             throw new TransferFailure("the row counts differ: " + Finding.some(differences));
         }
-        return new Result(actual.tableCount(), actual.rows(), expected.isPresent());
+        List<String> changed = expected.otherValues(actual);
+        if (!changed.isEmpty()) {
+            throw new TransferFailure(("the row counts are equal, but the values differ from the source's in %s. A"
+                            + " generated column may have another result here. '--verify counts' accepts that")
+                    .formatted(Finding.some(changed)));
+        }
     }
 
     private static List<Finding> sorted(List<Finding> findings) {

@@ -2,8 +2,16 @@ package io.spg99.client.transfer;
 
 import java.util.List;
 
-/** @param jobs how many tables are copied at a time */
-public record ImportOptions(int jobs, List<String> excludedSchemas, List<String> excludedExtensions) {
+/**
+ * @param jobs how many tables are copied at a time
+ * @param checksums whether the tables' contents are compared, and not only their row counts
+ */
+public record ImportOptions(
+        int jobs, List<String> excludedSchemas, List<String> excludedExtensions, boolean checksums) {
+
+    public ImportOptions(int jobs, List<String> excludedSchemas, List<String> excludedExtensions) {
+        this(jobs, excludedSchemas, excludedExtensions, true);
+    }
 
     public ImportOptions {
         excludedSchemas = List.copyOf(excludedSchemas);

@@ -19,6 +19,11 @@ public interface Platform {
     /** Creates the database with the mark of an unfinished import, and returns its ID. */
     String create(String source);
 
+    /** The same, with this setting {@code locale} unless the user has chosen one. */
+    default String create(String source, Optional<String> locale) {
+        return create(source);
+    }
+
     /** Deletes the database, and waits until it is gone. */
     void delete();
 

@@ -60,8 +60,16 @@ public final class Restore {
     private final ClientPrograms programs;
     private final Path archive;
     private final ImportOptions options;
+    private final Money money;
 
+    /** The archive's money must be written as the target's lc_monetary reads it. */
     public Restore(ClientPrograms programs, Path archive, ImportOptions options) {
+        this(programs, archive, options, Money.IN_C);
+    }
+
+    /** @param money of the source, from which the archive was made with {@link Money#forDump} */
+    Restore(ClientPrograms programs, Path archive, ImportOptions options, Money money) {
+        this.money = money;
         this.programs = programs;
         this.archive = archive.toAbsolutePath();
         this.options = options;
@@ -78,9 +86,14 @@ public final class Restore {
                 Connection connection = target.connect()) {
             Set<Pass> passes = writeLists(lists.path());
             String objects = use(lists.path(), Pass.OBJECTS);
+            Endpoint loading = money.forDump(target.endpoint());
+            List<String> schemaLists = splitAtFirstTable(lists.path());
             progress.step("Creating the schema").during(() -> {
                 roles.create(target);
-                restore(target, backlog, objects, "--section=pre-data");
+                for (String list : schemaLists) {
+                    restore(loading, backlog, list, "--section=pre-data");
+                    FunctionPaths.lend(connection);
+                }
                 for (String statement : Sql.strings(connection, UNLOGGED)) {
                     Sql.execute(connection, statement);
                 }
@@ -89,7 +102,7 @@ public final class Restore {
             try (Gauge loaded = new Gauge(target::connect, own -> size(own) - empty)) {
                 progress.step("Loading rows and building indexes", expectedBytes, loaded)
                         .during(() -> restore(
-                                target,
+                                loading,
                                 backlog,
                                 objects,
                                 "--section=data",
@@ -109,7 +122,12 @@ public final class Restore {
                             String last = use(lists.path(), Pass.LAST);
                             withoutForcedPolicies(
                                     connection,
-                                    () -> restore(target, backlog, last, "--no-owner", "--jobs=" + options.jobs()));
+                                    () -> restore(
+                                            target.endpoint(),
+                                            backlog,
+                                            last,
+                                            "--no-owner",
+                                            "--jobs=" + options.jobs()));
                         }
                     });
         } catch (SQLException e) {
@@ -146,10 +164,10 @@ public final class Restore {
         return "--use-list=" + directory.resolve(pass.name());
     }
 
-    private void restore(Target target, Backlog backlog, String... selection) {
+    private void restore(Endpoint target, Backlog backlog, String... selection) {
         List<String> arguments = new ArrayList<>(List.of(selection));
         arguments.addAll(List.of("--exit-on-error", "--no-tablespaces", archive.toString()));
-        programs.restore(target.endpoint(), arguments, backlog);
+        programs.restore(target, arguments, backlog);
     }
 
     /** Writes the IDs of each pass to a file, and returns the passes that have any. */
@@ -168,12 +186,26 @@ public final class Restore {
                     BufferedWriter list = lists.get(pass);
                     if (list != null) {
                         passes.add(pass);
-                        list.write(entry.group(1) + "\n");
+                        // pg_restore reads only the ID. The first word is the entry's type.
+                        list.write(entry.group(1) + "; " + entry.group(2).split(" ", 2)[0] + "\n");
                     }
                 }
                 return passes;
             });
         }
+    }
+
+    /** A table's definition can run a function, which must have got its search_path by then. */
+    private static List<String> splitAtFirstTable(Path directory) throws IOException {
+        List<String> entries = Files.readAllLines(directory.resolve(Pass.OBJECTS.name()));
+        List<String> head =
+                entries.stream().takeWhile(entry -> !entry.endsWith("; TABLE")).toList();
+        if (head.size() == entries.size() || head.stream().noneMatch(entry -> entry.endsWith("; FUNCTION"))) {
+            return List.of(use(directory, Pass.OBJECTS));
+        }
+        return List.of(
+                "--use-list=" + Files.write(directory.resolve("head"), head),
+                "--use-list=" + Files.write(directory.resolve("tail"), entries.subList(head.size(), entries.size())));
     }
 
     /** @param entry the type, schema, name and owner of an entry, with spaces between them */

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -20,9 +22,16 @@ import java.util.stream.Collectors;
  *
  * <p>Every role is first created under its own name, so that a dump runs unchanged. The roles that administered the
  * source are then <em>mapped</em>: the database's owner takes their place. A role that has an ordinary role as a member
- * is not mapped, because no role can be a member of the owner, and the member would lose its privileges.
+ * is not mapped, because no role can be a member of the owner, and the member would lose its privileges. Neither is a
+ * role that {@link Ownership} keeps separate.
  */
 public final class Roles {
+
+    /** No source has this name. It stands for the new database's owner. */
+    static final String OWNER = "spg99_owner";
+
+    /** The definition of every mapped role, because nothing of it arrives. */
+    public static final String MAPPED = "mapped";
 
     /**
      * The administrators of PostgreSQL itself, RDS, Neon, Supabase, Cloud SQL, Azure, DigitalOcean, Aiven and SPG99.
@@ -37,22 +46,21 @@ public final class Roles {
     /** The predefined roles that the owner can grant. */
     private static final Set<String> GRANTABLE = Set.of("pg_monitor", "pg_read_all_data", "pg_write_all_data");
 
-    /** @param options what follows WITH in the GRANT statement; empty for the defaults */
-    private record Membership(String role, String member, String options) {}
-
     private final List<Role> roles;
     private final List<Membership> memberships;
     private final Set<String> mapped = new TreeSet<>();
+    private final Set<String> withheld = new TreeSet<>();
+    private final Set<String> predefined = new TreeSet<>();
 
-    private Roles(List<Role> all, List<Membership> memberships) {
-        this.roles = all.stream()
-                .filter(role -> !RESERVED.matcher(role.name()).matches())
-                .toList();
-        this.memberships = memberships;
+    /** @param separate the roles that are not mapped in any case */
+    private Roles(List<Role> all, List<Membership> granted, Set<String> separate) {
+        this.roles = all.stream().filter(role -> !isReserved(role.name())).toList();
+        this.memberships = new ArrayList<>(granted);
         roles.stream()
                 .filter(role ->
                         role.powerful() || ADMINISTRATORS.matcher(role.name()).matches())
                 .forEach(role -> mapped.add(role.name()));
+        mapped.removeAll(separate);
         boolean changed = true;
         while (changed) {
             changed = mapped.removeAll(memberships.stream()
@@ -63,33 +71,88 @@ public final class Roles {
     }
 
     public static Roles of(Connection source) throws SQLException {
-        boolean perGrant = source.getMetaData().getDatabaseMajorVersion() >= 16;
-        // Since version 16, a role can be granted several times, by different grantors.
-        String options = perGrant
-                ? "format('ADMIN %s, INHERIT %s, SET %s', bool_or(admin_option)::text, bool_or(inherit_option)::text,"
-                        + " bool_or(set_option)::text)"
-                : "'ADMIN ' || bool_or(admin_option)::text";
-        return new Roles(
-                Role.all(source),
-                Sql.list(
-                        source,
-                        "SELECT pg_get_userbyid(roleid), pg_get_userbyid(member), " + options
-                                + " FROM pg_auth_members GROUP BY 1, 2 ORDER BY 1, 2",
-                        row -> new Membership(row.getString(1), row.getString(2), row.getString(3))));
+        return of(source, new ImportOptions(1, List.of(), List.of()));
+    }
+
+    public static Roles of(Connection source, ImportOptions options) throws SQLException {
+        Ownership ownership = Ownership.of(source, options);
+        Roles roles = new Roles(Role.all(source), Membership.all(source), ownership.separate());
+        // The owner needs the rights of the roles whose views and functions it takes.
+        Set<String> replaced = new HashSet<>(Set.of(ownership.owner()));
+        ownership.definers().stream().filter(roles::isMapped).forEach(replaced::add);
+        roles.inheritLike(replaced);
+        roles.replaceSuperusers();
+        return roles;
     }
 
     /** Returns roles without attributes, as a dump file names them. */
     public static Roles named(Collection<String> names) {
-        return new Roles(new TreeSet<>(names).stream().map(Role::named).toList(), List.of());
+        return named(names, List.of());
+    }
+
+    /** @param withheld those from which the owner must not inherit */
+    public static Roles named(Collection<String> names, Collection<String> withheld) {
+        Roles roles = new Roles(new TreeSet<>(names).stream().map(Role::named).toList(), List.of(), Set.of());
+        withheld.stream().filter(name -> !isReserved(name)).forEach(roles.withheld::add);
+        return roles;
+    }
+
+    /** Returns the roles that an export has defined, and those that it only names, such as its owner. */
+    static Roles defined(List<Role> defined, List<Membership> memberships, Collection<String> named) {
+        Set<String> names = defined.stream().map(Role::name).collect(Collectors.toSet());
+        List<Role> all = new ArrayList<>(defined);
+        named.stream().filter(name -> !names.contains(name)).map(Role::named).forEach(all::add);
+        Roles roles = new Roles(all, memberships, names);
+        roles.inheritLike(Set.of(OWNER));
+        roles.withheld.retainAll(names);
+        return roles;
+    }
+
+    /** Lets the owner inherit from these roles and from theirs. A superuser had the privileges of all. */
+    private void inheritLike(Set<String> replaced) {
+        Set<String> inherited = new HashSet<>(replaced);
+        boolean changed = true;
+        while (changed) {
+            changed = inherited.addAll(memberships.stream()
+                    .filter(membership -> membership.inherit() && inherited.contains(membership.member()))
+                    .map(Membership::role)
+                    .toList());
+        }
+        inherited.stream().filter(GRANTABLE::contains).forEach(predefined::add);
+        if (roles.stream().noneMatch(role -> role.isSuperuser() && replaced.contains(role.name()))) {
+            roles.stream()
+                    .map(Role::name)
+                    .filter(name -> !inherited.contains(name))
+                    .forEach(withheld::add);
+        }
+    }
+
+    /** A superuser that stays must still read and write all tables. Its members did not inherit that right. */
+    private void replaceSuperusers() {
+        for (String name : kept(Role::isSuperuser)) {
+            if (memberships.stream()
+                    .noneMatch(membership -> membership.role().equals(name) && isKept(membership.member()))) {
+                memberships.add(new Membership("pg_read_all_data", name, false, true, true));
+                memberships.add(new Membership("pg_write_all_data", name, false, true, true));
+            }
+        }
+    }
+
+    static boolean isReserved(String name) {
+        return RESERVED.matcher(name).matches();
     }
 
     public boolean isMapped(String name) {
-        return mapped.contains(name);
+        return mapped.contains(name) || name.equals(OWNER);
     }
 
     /** Whether the role exists under its own name after the import. */
     public boolean isKept(String name) {
-        return !mapped.contains(name) && !RESERVED.matcher(name).matches();
+        return !mapped.contains(name) && !isReserved(name);
+    }
+
+    public OwnerInheritance ownerInheritance() {
+        return new OwnerInheritance(withheld, predefined);
     }
 
     public List<Finding> findings() {
@@ -106,7 +169,13 @@ public final class Roles {
                 "These roles are created",
                 kept(Role::login).isEmpty() ? "" : "A role logs in as ROLE.OWNER, such as reader.tnt_u8jwqbaz8e."));
         findings.addAll(Finding.about(
-                kept(role -> role.login() && !role.keepsPassword()),
+                kept(role -> withheld.contains(role.name())),
+                NOTE,
+                "role",
+                "The privileges and policies of these roles do not apply to the owner",
+                "It can act as one of them with SET ROLE."));
+        findings.addAll(Finding.about(
+                withoutPassword(),
                 WARNING,
                 "role",
                 "These roles arrive without a password, because the source has none, hides it, or stores it as MD5",
@@ -120,7 +189,8 @@ public final class Roles {
                 WARNING,
                 "role",
                 "These roles lose attributes",
-                "No role can be a superuser. Give REPLICATION back after you have turned logical_replication on."));
+                "A superuser keeps its objects and gets BYPASSRLS instead. Give REPLICATION back after you have turned"
+                        + " logical_replication on."));
         findings.addAll(Finding.about(
                 memberships.stream()
                         .filter(membership -> isKept(membership.member()) && !carries(membership))
@@ -131,6 +201,11 @@ public final class Roles {
                 "These memberships are left out",
                 "The owner can grant pg_monitor, pg_read_all_data and pg_write_all_data."));
         return findings;
+    }
+
+    /** Returns the roles that can log in at the source, but not here. */
+    List<String> withoutPassword() {
+        return kept(role -> role.login() && !role.keepsPassword());
     }
 
     private List<String> kept(Predicate<Role> wanted) {
@@ -144,48 +219,56 @@ public final class Roles {
         return isKept(membership.member()) && (isKept(membership.role()) || GRANTABLE.contains(membership.role()));
     }
 
-    /** Creates the roles that the target lacks. The owner inherits the privileges of each role that it creates. */
+    /** Returns, by the name of each role, a text that changes with everything of it that arrives. It has passwords. */
+    public Map<String, String> definitions() {
+        Map<String, String> definitions = new TreeMap<>();
+        roles.forEach(role -> definitions.put(role.name(), isMapped(role.name()) ? MAPPED : role.options()));
+        memberships.stream()
+                .filter(this::carries)
+                .forEach(membership -> definitions.merge(membership.member(), membership.grant(), String::concat));
+        return definitions;
+    }
+
+    /** Creates the roles that the target lacks. The owner inherits from each, until {@link OwnerInheritance}. */
     public void create(Target target) {
         try (Connection connection = target.connect()) {
-            Set<String> existing = new HashSet<>(Sql.strings(connection, "SELECT rolname FROM pg_roles"));
-            // A commit that changes a login waits for the platform's catalog, so there is only one.
-            connection.setAutoCommit(false);
-            for (Role role : roles) {
-                if (existing.add(role.name())) {
-                    create(connection, role);
-                }
-            }
-            for (Membership membership : memberships) {
-                if (carries(membership)
-                        && !List.of(membership.role(), membership.member()).contains(target.owner())) {
-                    Sql.execute(
-                            connection,
-                            "GRANT %s TO %s WITH %s"
-                                    .formatted(
-                                            Sql.identifier(membership.role()),
-                                            Sql.identifier(membership.member()),
-                                            membership.options()));
-                }
-            }
-            connection.commit();
+            write(connection, target.owner(), name -> true, false);
         } catch (SQLException e) {
             throw TransferFailure.of("cannot create the source's roles", e);
         }
     }
 
-    private void create(Connection connection, Role role) throws SQLException {
-        String name = Sql.identifier(role.name());
-        if (isMapped(role.name())) {
-            Sql.execute(connection, "CREATE ROLE " + name);
-            return;
+    /** Gives these roles of the target the attributes, passwords and memberships that they have here. */
+    public void update(Connection target, String owner, Collection<String> names) throws SQLException {
+        write(target, owner, name -> names.contains(name) && isKept(name), true);
+    }
+
+    /** A commit that changes a login waits for the platform's catalog, so there is only one. */
+    private void write(Connection target, String owner, Predicate<String> wanted, boolean replace) throws SQLException {
+        Set<String> existing = new HashSet<>(Sql.strings(target, "SELECT rolname FROM pg_roles"));
+        List<String> statements = new ArrayList<>();
+        for (Role role : roles) {
+            String name = Sql.identifier(role.name());
+            if (!wanted.test(role.name()) || role.name().equals(owner)) {
+                continue;
+            }
+            if (!existing.contains(role.name())) {
+                statements.addAll(isMapped(role.name()) ? List.of("CREATE ROLE " + name) : role.creation());
+            } else if (replace) {
+                statements.add(role.alteration());
+                statements.addAll(Sql.strings(
+                        target,
+                        "SELECT DISTINCT format('REVOKE %s FROM %s CASCADE', roleid::regrole, member::regrole)"
+                                + " FROM pg_auth_members WHERE member = ?::regrole",
+                        name));
+            }
         }
-        Sql.execute(connection, "CREATE ROLE " + name + " " + role.options());
-        if (role.comment().isPresent()) {
-            Sql.execute(
-                    connection,
-                    "COMMENT ON ROLE " + name + " IS "
-                            + Sql.literal(role.comment().get()));
-        }
+        memberships.stream()
+                .filter(membership -> carries(membership) && wanted.test(membership.member()))
+                .filter(membership ->
+                        !List.of(membership.role(), membership.member()).contains(owner))
+                .forEach(membership -> statements.add(membership.grant()));
+        Sql.inTransaction(target, statements);
     }
 
     /** Puts the owner in the place of the mapped roles. Call it when all objects and privileges exist. */
@@ -195,9 +278,8 @@ public final class Roles {
         try (Connection connection = target.connect()) {
             List<String> staying = new RoleMapping(connection, target.owner()).replace(replaced);
             if (!staying.isEmpty()) {
-                progress.say(
-                        "These roles stay without a login, because privileges or other objects name them, and the owner"
-                                + " inherits from them: " + Finding.some(staying) + ".");
+                progress.say("These roles stay without a login, because privileges or other objects name them: "
+                        + Finding.some(staying) + ".");
             }
         } catch (SQLException e) {
             throw TransferFailure.of("cannot give the objects of the source's administrators to the owner", e);

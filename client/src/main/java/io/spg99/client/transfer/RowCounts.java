@@ -1,56 +1,97 @@
 package io.spg99.client.transfer;
 
+import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The number of rows of each table. Partitions count for their root, because a hash can put a row into another
- * partition on another server.
+ * The number of rows of each table, and their checksum. Partitions count for their root, because a hash can put a row
+ * into another partition on another server.
  *
  * @param tables by {@link Table#root}; the entry {@link #LARGE_OBJECTS} is optional
+ * @param checksums by the same names; a missing one is 0
  */
-public record RowCounts(Map<String, Long> tables) {
+public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, Checksum method) {
 
     public static final String LARGE_OBJECTS = "large objects";
 
+    /** What one query has read. */
+    public record Part(String name, long rows, long checksum) {}
+
     public RowCounts {
         tables = Collections.unmodifiableMap(new TreeMap<>(tables));
+        checksums = Map.copyOf(checksums);
+    }
+
+    public RowCounts(Map<String, Long> tables) {
+        this(tables, Map.of(), Checksum.NONE);
+    }
+
+    static RowCounts sumOf(Iterable<Part> parts, Checksum method) {
+        Map<String, Long> counts = new TreeMap<>();
+        Map<String, Long> checksums = new TreeMap<>();
+        for (Part part : parts) {
+            counts.merge(part.name(), part.rows(), Long::sum);
+            checksums.merge(part.name(), part.checksum(), Long::sum);
+        }
+        return new RowCounts(counts, checksums, method);
     }
 
     /** Counts in the connection's transaction, if it has one. It fails if a policy would hide rows. */
     public static RowCounts of(Connection connection, ImportOptions options) throws SQLException {
-        Map<String, Long> counts = new TreeMap<>();
-        for (Table table : Table.all(connection, options)) {
-            counts.merge(table.root(), count(connection, table), Long::sum);
+        return of(connection, Table.all(connection, options), Checksum.NONE);
+    }
+
+    /** The same with checksums, for these tables and the large objects. */
+    public static RowCounts of(Connection connection, List<Table> tables, Checksum method) throws SQLException {
+        List<Part> parts = new ArrayList<>();
+        for (Table table : tables) {
+            parts.add(read(connection, table, method));
         }
-        counts.put(LARGE_OBJECTS, largeObjects(connection));
-        return new RowCounts(counts);
+        parts.add(largeObjects(connection, method));
+        return sumOf(parts, method);
     }
 
-    static long largeObjects(Connection connection) throws SQLException {
-        return Sql.number(connection, "SELECT count(*) FROM pg_largeobject_metadata");
+    static Part largeObjects(Connection connection, Checksum method) throws SQLException {
+        return Sql.list(connection, method.ofLargeObjects(), part(LARGE_OBJECTS))
+                .getFirst();
     }
 
-    private static long count(Connection connection, Table table) throws SQLException {
-        return Sql.number(connection, "SELECT count(*) FROM ONLY " + table.name());
+    private static Part read(Connection connection, Table table, Checksum method) throws SQLException {
+        String query =
+                "SELECT count(*), sum(%s) FROM ONLY %s".formatted(method.ofRow(connection, table.name()), table.name());
+        return table.query(connection, query, part(table.root())).getFirst();
+    }
+
+    private static Sql.Row<Part> part(String name) {
+        return row -> new Part(
+                name,
+                row.getLong(1),
+                Objects.requireNonNullElse(row.getBigDecimal(2), BigDecimal.ZERO)
+                        .longValue());
     }
 
     /** Counts all rows as the table's owner, also if its policies apply to the owner. It needs auto-commit mode. */
     public static long countAsOwner(Connection connection, Table table) throws SQLException {
+        return readAsOwner(connection, table, Checksum.NONE).rows();
+    }
+
+    static Part readAsOwner(Connection connection, Table table, Checksum method) throws SQLException {
         if (!table.forcesRowSecurity()) {
-            return count(connection, table);
+            return read(connection, table, method);
         }
         connection.setAutoCommit(false);
         try {
             // The database's event triggers must not see a change that is rolled back.
             Sql.execute(connection, "SET LOCAL session_replication_role = replica");
             Sql.execute(connection, "ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY".formatted(table.name()));
-            return count(connection, table);
+            return read(connection, table, method);
         } finally {
             connection.rollback();
             connection.setAutoCommit(true);
@@ -76,5 +117,12 @@ public record RowCounts(Map<String, Long> tables) {
             }
         });
         return differences;
+    }
+
+    /** Returns the tables that have another checksum in {@code actual}. */
+    public List<String> otherValues(RowCounts actual) {
+        return tables.keySet().stream()
+                .filter(table -> !checksums.getOrDefault(table, 0L).equals(actual.checksums.getOrDefault(table, 0L)))
+                .toList();
     }
 }

@@ -21,9 +21,8 @@ public final class ServerSource implements Source {
     private final ImportOptions options;
     private final Map<String, String> environment;
     private final int major;
+    private final RolesAndSettings outsideDump;
     private final Roles roles;
-    private final StoredSettings settings;
-    private final DatabaseProperties properties;
     private final List<Table> tables;
     private final SourceCheck check;
     private final boolean hasColumnVersions;
@@ -32,7 +31,7 @@ public final class ServerSource implements Source {
     private Optional<String> foreignSnapshot = Optional.empty();
     private @Nullable Reading reading;
 
-    /** The dump and the counts, which run at the same time and see the same snapshot. */
+    /** The dump and the checksums, which run at the same time and see the same snapshot. */
     private record Reading(
             Connection snapshot, WorkDirectory directory, Background<Path> archive, Background<RowCounts> counts) {}
 
@@ -47,22 +46,24 @@ public final class ServerSource implements Source {
                 throw new TransferFailure("%s runs PostgreSQL %d, and an import reads versions %d to %d"
                         .formatted(endpoint, major, SourceCheck.OLDEST_MAJOR, SourceCheck.NEWEST_MAJOR));
             }
-            roles = Roles.of(connection);
-            settings = StoredSettings.of(connection, roles);
-            properties = DatabaseProperties.of(connection);
+            try {
+                programs = programs();
+            } catch (TransferFailure e) {
+                findings.add(new Finding(
+                        Finding.Severity.BLOCKER,
+                        "program",
+                        "The source cannot be dumped: " + e.getMessage() + ".",
+                        ""));
+            }
+            outsideDump = new RolesAndSettings(connection, endpoint, Optional.ofNullable(programs), options);
+            roles = outsideDump.roles();
             tables = Table.all(connection, options);
             check = new SourceCheck(connection, options, roles);
             hasColumnVersions = Sql.number(connection, ColumnVersions.ARE_STORED) > 0;
             findings.addAll(roles.findings());
-            findings.addAll(settings.findings(connection));
+            findings.addAll(outsideDump.settings().refused(connection));
         } catch (SQLException e) {
             throw TransferFailure.of("cannot read the catalogs of " + endpoint, e);
-        }
-        try {
-            programs = programs();
-        } catch (TransferFailure e) {
-            findings.add(new Finding(
-                    Finding.Severity.BLOCKER, "program", "The source cannot be dumped: " + e.getMessage() + ".", ""));
         }
         if (endpoint.host().contains("-pooler.") || endpoint.port() == TRANSACTION_POOLER_OF_SUPABASE) {
             findings.add(new Finding(
@@ -73,7 +74,7 @@ public final class ServerSource implements Source {
         }
     }
 
-    private ClientPrograms programs() {
+    public ClientPrograms programs() {
         return programs != null
                 ? programs
                 : ClientPrograms.find(
@@ -87,6 +88,10 @@ public final class ServerSource implements Source {
 
     public int major() {
         return major;
+    }
+
+    public RolesAndSettings rolesAndSettings() {
+        return outsideDump;
     }
 
     /** Returns the tables that are copied. */
@@ -113,14 +118,26 @@ public final class ServerSource implements Source {
 
     @Override
     public List<Finding> check(TargetFacts facts) {
+        return check(facts, false);
+    }
+
+    /** @param followed whether a subscription will follow the source */
+    public List<Finding> check(TargetFacts facts, boolean followed) {
         List<Finding> all = new ArrayList<>(check.findings(facts));
+        all.addAll(outsideDump.money().findings(check.moneyColumns(), facts, followed));
+        all.addAll(outsideDump.settings().findings(roles, facts));
         all.addAll(findings);
         return all;
     }
 
     @Override
+    public Optional<String> locale() {
+        return Findings.locale(check.locale());
+    }
+
+    @Override
     public void prepare(Progress progress) {
-        Dump dump = new Dump(programs(), endpoint, options, tables);
+        Dump dump = new Dump(programs(), outsideDump.money().forDump(endpoint), options, tables);
         Connection connection = endpoint.connect();
         try {
             connection.setAutoCommit(false);
@@ -129,6 +146,7 @@ public final class ServerSource implements Source {
                 Sql.execute(connection, "SET TRANSACTION SNAPSHOT " + Sql.literal(foreignSnapshot.get()));
             }
             String snapshot = Sql.text(connection, "SELECT pg_export_snapshot()");
+            Checksum method = options.checksums() ? Checksum.forSource(connection) : Checksum.NONE;
             WorkDirectory directory = WorkDirectory.create(environment);
             reading = new Reading(
                     connection,
@@ -140,7 +158,9 @@ public final class ServerSource implements Source {
                         }
                         return archive;
                     }),
-                    new Background<>("cannot count the rows of " + endpoint, () -> RowCounts.of(connection, options)));
+                    new Background<>(
+                            "cannot read the rows of " + endpoint,
+                            () -> RowCounts.of(connection, Table.all(connection, options), method)));
         } catch (SQLException e) {
             Sql.abort(connection);
             throw TransferFailure.of("cannot take a snapshot of " + endpoint, e);
@@ -153,7 +173,15 @@ public final class ServerSource implements Source {
         if (begun == null) {
             throw new IllegalStateException("the source is not prepared");
         }
-        Path archive = begun.archive().join();
+        outsideDump.settings().applyBeforeLoad(target, roles);
+        Path archive;
+        try {
+            archive = begun.archive().join();
+        } catch (TransferFailure e) {
+            // A failed query ends the snapshot, and is then the cause.
+            begun.counts().joinIfDone();
+            throw e;
+        }
         RowCounts counts = begun.counts().join();
         // An open snapshot holds back VACUUM at the source, and its locks hold back DDL.
         try {
@@ -161,11 +189,16 @@ public final class ServerSource implements Source {
         } catch (SQLException e) {
             Sql.abort(begun.snapshot());
         }
-        new Restore(programs(), archive, options).run(target, roles, bytes(), progress);
+        new Restore(programs(), archive, options, outsideDump.money()).run(target, roles, bytes(), progress);
         close();
-        properties.apply(target, roles);
-        settings.apply(target, roles, progress);
+        outsideDump.properties().apply(target, roles);
+        outsideDump.settings().apply(target, roles, progress);
         return Optional.of(counts);
+    }
+
+    @Override
+    public void finish(Target target) {
+        roles.ownerInheritance().apply(target);
     }
 
     /** Ends the dump, and removes its files. */

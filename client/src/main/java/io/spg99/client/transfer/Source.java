@@ -12,11 +12,19 @@ public interface Source extends AutoCloseable {
     /** Changes nothing. An import calls it with assumed facts, and again with those of the new database. */
     List<Finding> check(TargetFacts facts);
 
+    /** Returns the setting {@code locale} that sorts as the source does, if there is one. */
+    default Optional<String> locale() {
+        return Optional.empty();
+    }
+
     /** Starts the work that needs no target, and returns at once. */
     default void prepare(Progress progress) {}
 
     /** Fills the empty database, and returns the row counts that it must then have, if they are known. */
     Optional<RowCounts> copyInto(Target target, Progress progress);
+
+    /** Takes from the owner the rights that only the import has needed. */
+    default void finish(Target target) {}
 
     @Override
     void close();

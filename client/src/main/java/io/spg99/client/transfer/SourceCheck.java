@@ -60,10 +60,61 @@ final class SourceCheck {
                 AND l.collnamespace = 'pg_catalog'::regnamespace
                 AND (n.oid IS NULL OR :copied)""";
 
-    /** The column with the locale of ICU or of the built-in provider has had two names. */
+    /**
+     * The column with the locale of ICU or of the built-in provider has had two names. Alpine's C library accepts every
+     * name, but sorts by code point.
+     */
     private static final String LOCALE = """
-            SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale', datcollate::text)
+            SELECT coalesce(to_jsonb(d) ->> 'datlocale', to_jsonb(d) ->> 'daticulocale',
+                    CASE WHEN 'a' < 'B' THEN datcollate::text ELSE 'C' END)
             FROM pg_database d WHERE datname = current_database()""";
+
+    private static final String USES_C_LIBRARY = """
+            SELECT (coalesce(to_jsonb(d) ->> 'datlocprovider', 'c') = 'c' AND 'a' < 'B')::int
+            FROM pg_database d WHERE datname = current_database()""";
+
+    private static final String MONEY_COLUMNS = """
+            WITH RECURSIVE holder (type) AS (
+                SELECT 'money'::regtype::oid
+                UNION
+                SELECT outer_type FROM holder JOIN (
+                    SELECT oid, unnest(ARRAY[typelem, typbasetype]) FROM pg_type
+                    UNION ALL SELECT reltype, atttypid FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+                        WHERE relkind = 'c') parts (outer_type, type) USING (type))
+            SELECT c.oid::regclass || '.' || quote_ident(attname)
+            FROM pg_attribute JOIN pg_class c ON c.oid = attrelid JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE atttypid IN (TABLE holder) AND relkind = 'r' AND NOT attisdropped AND :copied ORDER BY 1""";
+
+    /** A rule, a default, a trigger or a policy has no schema, but its address begins with that of its table. */
+    private static final String NEEDING_EXCLUDED = """
+            WITH dependency AS (
+                SELECT DISTINCT classid, objid, refclassid, refobjid FROM pg_depend
+                WHERE objid >= 16384 AND refobjid >= 16384 AND deptype IN ('n', 'a')
+                    AND classid NOT IN ('pg_publication_rel'::regclass, 'pg_default_acl'::regclass,
+                        'pg_extension'::regclass)),
+            excluded (class, oid) AS (
+                SELECT refclassid, refobjid FROM dependency, pg_identify_object(refclassid, refobjid, 0) o
+                WHERE o.schema IN (SELECT quote_ident(unnest(?::text[])))
+                    AND NOT EXISTS (SELECT FROM pg_depend d
+                        WHERE d.classid = dependency.refclassid AND d.objid = dependency.refobjid AND deptype = 'e')
+                UNION SELECT classid, objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
+                WHERE deptype = 'e' AND extname = ANY (?))
+            SELECT DISTINCT pg_describe_object(classid, objid, 0) || ' needs ' || pg_describe_object(class, x.oid, 0)
+            FROM dependency JOIN excluded x ON (class, x.oid) = (refclassid, refobjid),
+                pg_identify_object(classid, objid, 0) o, pg_identify_object_as_address(classid, objid, 0) address,
+                pg_namespace n
+            WHERE (quote_ident(n.nspname) = o.schema
+                    OR o.type IN ('rule', 'default value', 'trigger', 'policy') AND n.nspname = object_names[1])
+                AND :copied AND NOT EXISTS (SELECT FROM pg_depend d
+                    WHERE d.classid = dependency.classid AND d.objid = dependency.objid AND deptype IN ('e', 'i')
+                        AND o.type <> 'rule')
+            ORDER BY 1""";
+
+    private static final String UNREADABLE_LARGE_OBJECTS = """
+            SELECT oid FROM pg_largeobject_metadata WHERE NOT pg_has_role(lomowner, 'USAGE')
+                AND NOT EXISTS (SELECT FROM aclexplode(lomacl) WHERE privilege_type = 'SELECT'
+                    AND CASE WHEN grantee = 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END)
+            LIMIT 1000""";
 
     private static final String TABLESPACES = """
             SELECT spcname FROM pg_tablespace WHERE spcname !~ '^pg_' AND oid IN (SELECT reltablespace FROM pg_class
@@ -81,6 +132,9 @@ final class SourceCheck {
     private final List<String> extensions;
     private final List<String> collations;
     private final String locale;
+    private final boolean usesCLibrary;
+    private final List<String> rangesOfText;
+    private final List<String> moneyColumns;
 
     SourceCheck(Connection source, ImportOptions options, Roles roles) throws SQLException {
         this.source = source;
@@ -89,6 +143,10 @@ final class SourceCheck {
                 source, "SELECT extname FROM pg_extension WHERE extname <> ALL (?)", options.excludedExtensions());
         collations = inCopiedSchemas(COLLATIONS);
         locale = Sql.text(source, LOCALE);
+        usesCLibrary = Sql.number(source, USES_C_LIBRARY) == 1;
+        rangesOfText = relations("c.oid IN (SELECT partrelid FROM pg_partitioned_table"
+                + " WHERE partstrat = 'r' AND 100 = ANY (partcollation))");
+        moneyColumns = inCopiedSchemas(MONEY_COLUMNS);
         checkExclusions();
         checkObjects();
         checkAccess();
@@ -103,8 +161,19 @@ final class SourceCheck {
         List<Finding> all = new ArrayList<>(target.extensions(extensions));
         all.addAll(target.collations(collations));
         all.addAll(target.sortOrder(locale));
+        if (usesCLibrary) {
+            all.addAll(target.otherLibrary(locale, rangesOfText));
+        }
         all.addAll(findings);
         return all;
+    }
+
+    String locale() {
+        return locale;
+    }
+
+    List<String> moneyColumns() {
+        return moneyColumns;
     }
 
     /** @param query has {@code :copied} for the condition that its schema {@code n} is copied */
@@ -132,6 +201,19 @@ final class SourceCheck {
                 "option",
                 "The source has no schemas or extensions with these excluded names",
                 "Check their spelling."));
+        if (!options.excludedSchemas().isEmpty()
+                || !options.excludedExtensions().isEmpty()) {
+            findings.addAll(Finding.about(
+                    Sql.strings(
+                            source,
+                            NEEDING_EXCLUDED.replace(":copied", options.copiedSchema()),
+                            options.excludedSchemas(),
+                            options.excludedExtensions()),
+                    BLOCKER,
+                    "option",
+                    "Objects that are copied need what is excluded",
+                    "Exclude less, or drop those objects at the source."));
+        }
     }
 
     private void checkObjects() throws SQLException {
@@ -156,11 +238,28 @@ final class SourceCheck {
                     "Revoke them at the source."));
         }
         findings.addAll(Finding.about(
-                relations("c.relrowsecurity AND c.relforcerowsecurity"),
-                NOTE,
+                relations("""
+                        c.relrowsecurity AND c.relforcerowsecurity AND (SELECT rolsuper OR rolbypassrls
+                            FROM pg_roles r JOIN pg_database ON datdba = r.oid WHERE datname = current_database())"""),
+                WARNING,
                 "role",
-                "The owner is not a superuser, so the policies of these tables apply to it too",
-                "If it must see all rows, add a policy for it."));
+                "The source's owner passes all policies, but the new owner cannot, so it may see fewer rows of these tables",
+                "For all rows, log in as a role that you create with BYPASSRLS, or use NO FORCE ROW LEVEL SECURITY."));
+        findings.addAll(Finding.about(
+                Sql.strings(
+                        source,
+                        "SELECT to_jsonb(d) ->> 'daticurules' FROM pg_database d"
+                                + " WHERE datname = current_database() AND to_jsonb(d) ->> 'daticurules' <> ''"),
+                WARNING,
+                "collation",
+                "The new database sorts without the source's own ICU rules",
+                "Where they matter, use a collation with these rules."));
+        findings.addAll(Finding.about(
+                relations(Ownership.LIMITS_OWNER_BY_NAME),
+                WARNING,
+                "role",
+                "The new owner has another name, so it gets other rows from the policies of these tables",
+                "The source's owner keeps its login. Let the application log in under that name, as ROLE.OWNER."));
         findings.addAll(Finding.about(
                 relations("c.relkind = 'f'"),
                 NOTE,
@@ -179,11 +278,21 @@ final class SourceCheck {
                 "access",
                 "The source's user cannot read all rows of these tables and sequences",
                 "Log in as a role that may read them and that no policy limits, or use --exclude-schema."));
+        findings.addAll(Finding.about(
+                Sql.strings(source, UNREADABLE_LARGE_OBJECTS),
+                BLOCKER,
+                "access",
+                "The source's user cannot read these large objects",
+                "Log in as their owner, or as a member of it."));
     }
 
     private void checkUserSchemas(Roles roles) throws SQLException {
         findings.addAll(Finding.about(
-                Sql.strings(source, "SELECT nspname FROM pg_namespace n WHERE " + options.copiedSchema()).stream()
+                Sql.strings(
+                                source,
+                                "SELECT nspname FROM pg_namespace n, pg_database WHERE datname = current_database()"
+                                        + " AND nspname <> pg_get_userbyid(datdba) AND " + options.copiedSchema())
+                        .stream()
                         .filter(roles::isMapped)
                         .toList(),
                 WARNING,

@@ -34,6 +34,20 @@ public final class Sql {
         }
     }
 
+    /** Runs statements in one transaction of an imported database, whose event triggers must not see them. */
+    public static void inTransaction(Connection target, List<String> statements) throws SQLException {
+        if (statements.isEmpty()) {
+            return;
+        }
+        target.setAutoCommit(false);
+        execute(target, "SET LOCAL session_replication_role = replica");
+        for (String statement : statements) {
+            execute(target, statement);
+        }
+        target.commit();
+        target.setAutoCommit(true);
+    }
+
     /** @param parameters values for the question marks; a collection becomes an array of text */
     public static <T> List<T> list(Connection connection, String sql, Row<T> reader, Object... parameters)
             throws SQLException {

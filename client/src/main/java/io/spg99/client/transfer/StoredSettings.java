@@ -2,11 +2,18 @@ package io.spg99.client.transfer;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What ALTER DATABASE ... SET and ALTER ROLE ... SET have stored. pg_restore applies these only to a database that it
@@ -15,6 +22,28 @@ import java.util.stream.Collectors;
  * @param settings a later one overrides an earlier one
  */
 public record StoredSettings(List<Setting> settings) {
+
+    static final String DEFAULT_PATH = "\"$user\", public";
+
+    private static final String READ_ONLY = "default_transaction_read_only";
+
+    /** The load computes generated columns and materialized views, so it needs these and an application's own. */
+    private static final Set<String> FOR_THE_LOAD = Set.of(
+            "timezone",
+            "timezone_abbreviations",
+            "datestyle",
+            "intervalstyle",
+            "lc_monetary",
+            "lc_numeric",
+            "lc_time",
+            "search_path",
+            "default_text_search_config",
+            "extra_float_digits",
+            "bytea_output",
+            "xmlbinary");
+
+    /** The platform can lack the locale of another server, or the module whose parameter has a dot in its name. */
+    private static final Pattern OPTIONAL = Pattern.compile("lc_.*|.*\\..*");
 
     private static final Pattern LIST_ITEM = Pattern.compile("\"((?:[^\"]|\"\")*)\"|[^,\\s]+");
 
@@ -28,8 +57,16 @@ public record StoredSettings(List<Setting> settings) {
             return name + role.map(of -> " of " + of).orElse("");
         }
 
+        private String key() {
+            return name.toLowerCase(Locale.ROOT);
+        }
+
+        private boolean isFor(Predicate<String> wanted) {
+            return role.map(wanted::test).orElse(true);
+        }
+
         /** PostgreSQL would take one string for one name in a search path. */
-        String sqlValue() {
+        public String sqlValue() {
             if (!name.equalsIgnoreCase("search_path") || value.isBlank()) {
                 return Sql.literal(value);
             }
@@ -72,14 +109,67 @@ public record StoredSettings(List<Setting> settings) {
                 .toList());
     }
 
+    /** Returns what the owner's sessions in an imported database begin with, which a driver may have replaced. */
+    public static Optional<String> ofOwner(Connection target, String name) throws SQLException {
+        return Sql.strings(target, """
+                SELECT substr(pair, strpos(pair, '=') + 1) FROM pg_catalog.pg_db_role_setting, unnest(setconfig) pair
+                WHERE lower(split_part(pair, '=', 1)) = ? AND setrole IN (0, quote_ident(session_user)::regrole)
+                ORDER BY setrole DESC, setdatabase DESC""", name).stream().findFirst();
+    }
+
+    /** Returns the names that have a stored value for this role, in lower case. */
+    Set<String> namesFor(String role) {
+        return settings.stream()
+                .filter(setting -> setting.isFor(role::equals))
+                .map(Setting::key)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns these settings, with others that they override. */
+    public StoredSettings over(List<Setting> weaker) {
+        return new StoredSettings(
+                Stream.concat(weaker.stream(), settings.stream()).toList());
+    }
+
+    /**
+     * Adds the settings that let the new owner stand for the source's: those of that role if it is not mapped, and a path
+     * that names the schema which "$user" has found for it.
+     */
+    StoredSettings withOwners(Connection source, Roles roles) throws SQLException {
+        String owner = Sql.text(source, Ownership.OWNER);
+        List<Setting> all = new ArrayList<>(settings);
+        settings.stream()
+                .filter(setting -> roles.isKept(owner) && setting.role().equals(Optional.of(owner)))
+                .forEach(setting -> all.add(new Setting(Optional.of(Roles.OWNER), setting.name(), setting.value())));
+        if (Sql.number(source, "SELECT count(*) FROM pg_namespace WHERE nspname = ?", owner) > 0) {
+            String path = all.stream()
+                    .filter(setting -> setting.key().equals("search_path") && setting.isFor(roles::isMapped))
+                    .reduce((first, last) -> last)
+                    .map(Setting::value)
+                    .orElse(DEFAULT_PATH);
+            all.add(new Setting(
+                    Optional.of(Roles.OWNER), "search_path", path.replace("\"$user\"", Sql.identifier(owner))));
+        }
+        return new StoredSettings(all);
+    }
+
+    /** People make a source read-only for the move. An ordinary role that is read-only stays so. */
+    List<Setting> arriving(Roles roles) {
+        return settings.stream()
+                .filter(setting -> !(setting.key().equals(READ_ONLY) && setting.isFor(roles::isMapped)))
+                // The objects of a mapped role are the owner's now.
+                .filter(setting -> !(setting.key().equals("role") && roles.isMapped(setting.value())))
+                .toList();
+    }
+
     /** Names the settings that only a superuser can store, as the source's {@code pg_settings} tells. */
-    List<Finding> findings(Connection source) throws SQLException {
+    List<Finding> refused(Connection source) throws SQLException {
         List<String> refused = Sql.strings(source, """
                 SELECT lower(name) FROM pg_settings WHERE context <> 'user'
                 AND name NOT IN ('log_min_duration_statement', 'session_replication_role')""");
         return Finding.about(
                 settings.stream()
-                        .filter(setting -> refused.contains(setting.name().toLowerCase(Locale.ROOT)))
+                        .filter(setting -> refused.contains(setting.key()))
                         .map(Setting::label)
                         .toList(),
                 Finding.Severity.WARNING,
@@ -88,14 +178,83 @@ public record StoredSettings(List<Setting> settings) {
                 "");
     }
 
-    /** Call it last, because a setting such as default_transaction_read_only would disturb pg_restore. */
+    /** It shows no value of an application's own parameter, because that can be a secret. */
+    public List<Finding> findings(Roles roles, TargetFacts target) {
+        Map<String, String> ofDatabase = new TreeMap<>();
+        settings.stream()
+                .filter(setting -> setting.role().isEmpty() && !setting.key().equals(READ_ONLY))
+                .forEach(setting -> ofDatabase.put(
+                        setting.key(),
+                        setting.key() + (setting.key().contains(".") ? "" : " = '" + setting.value() + "'")));
+        List<Finding> findings = new ArrayList<>(Finding.about(
+                ofDatabase.values(), Finding.Severity.NOTE, "setting", "The new database gets these settings", ""));
+        findings.addAll(Finding.about(
+                settings.stream()
+                        .filter(setting -> setting.key().matches("lc_(numeric|time)"))
+                        .filter(setting -> !setting.value().startsWith("en_") && !target.hasLocale(setting.value()))
+                        .map(setting -> setting.label() + " = '" + setting.value() + "'")
+                        .toList(),
+                Finding.Severity.WARNING,
+                "setting",
+                "Unless the platform has their locales, these settings are left out, and to_char writes as in English",
+                "Install the locales on the platform's machines."));
+        if (settings.stream().anyMatch(setting -> setting.key().equals(READ_ONLY) && setting.isFor(roles::isMapped))) {
+            findings.add(new Finding(
+                    Finding.Severity.NOTE,
+                    "setting",
+                    "The new database accepts writes, although the source has stored " + READ_ONLY + ".",
+                    "If it is to be read-only, store that setting after the import."));
+        }
+        return findings;
+    }
+
+    private static boolean isForTheLoad(Setting setting, Roles roles) {
+        return setting.isFor(roles::isMapped)
+                && (FOR_THE_LOAD.contains(setting.key()) || setting.key().contains("."));
+    }
+
+    /** Stores the settings that give values their meaning. Call it before anything is loaded. */
+    public void applyBeforeLoad(Target target, Roles roles) {
+        // The second attempt reports what fails, and succeeds if it only lacked an extension.
+        store(target, roles, setting -> isForTheLoad(setting, roles), (setting, reason) -> {
+            if (!OPTIONAL.matcher(setting.key()).matches()) {
+                throw new TransferFailure(("the platform refuses the source's setting %s, which changes results: %s."
+                                + " Store another value at the source with ALTER DATABASE ... SET")
+                        .formatted(setting.label(), reason));
+            }
+        });
+    }
+
+    /** Stores all settings. Call it last, because one such as a default role would disturb pg_restore. */
     public void apply(Target target, Roles roles, Progress progress) {
+        store(
+                target,
+                roles,
+                setting -> true,
+                (setting, reason) -> progress.say("The setting %s is left out: %s".formatted(setting.label(), reason)));
+    }
+
+    /** Removes the target's settings, and stores these. */
+    void replace(Target target, Roles roles, Progress progress) throws SQLException {
         try (Connection connection = target.connect()) {
-            for (Setting setting : settings) {
-                // Its objects are the owner's now.
-                if (!(setting.name().equals("role") && roles.isMapped(setting.value()))) {
-                    apply(connection, subject(setting, target, roles), setting, progress);
-                }
+            Sql.inTransaction(connection, Sql.strings(connection, """
+                    SELECT CASE WHEN setrole = 0 THEN format('ALTER DATABASE %I RESET ALL', current_database())
+                        ELSE format('ALTER ROLE %s RESET ALL', setrole::regrole) END
+                    FROM pg_db_role_setting
+                    WHERE CASE WHEN setrole = 0 THEN setdatabase <> 0 ELSE pg_has_role(setrole, 'MEMBER') END"""));
+        }
+        apply(target, roles, progress);
+    }
+
+    private void store(Target target, Roles roles, Predicate<Setting> wanted, BiConsumer<Setting, String> refused) {
+        List<Setting> chosen = arriving(roles).stream().filter(wanted).toList();
+        if (chosen.isEmpty()) {
+            return;
+        }
+        try (Connection connection = target.connect()) {
+            for (Setting setting : chosen) {
+                store(connection, subject(setting, target, roles), setting)
+                        .ifPresent(reason -> refused.accept(setting, reason));
             }
         } catch (SQLException e) {
             throw TransferFailure.of("cannot store the source's settings", e);
@@ -108,18 +267,19 @@ public record StoredSettings(List<Setting> settings) {
                 .orElse("DATABASE " + Sql.identifier(target.endpoint().database()));
     }
 
-    private static void apply(Connection connection, String subject, Setting setting, Progress progress)
-            throws SQLException {
+    /** Returns the reason if the server refuses the setting. */
+    private static Optional<String> store(Connection connection, String subject, Setting setting) throws SQLException {
         try {
             Sql.execute(
                     connection,
                     "ALTER %s SET %s TO %s".formatted(subject, Sql.identifier(setting.name()), setting.sqlValue()));
+            return Optional.empty();
         } catch (SQLException e) {
             // The classes of an invalid value, of a missing right or name, and of a parameter that is fixed.
             if (!String.valueOf(e.getSQLState()).matches("22...|42...|55P02|0A000")) {
                 throw e;
             }
-            progress.say("The setting %s is left out: %s".formatted(setting.label(), TransferFailure.reason(e)));
+            return Optional.of(TransferFailure.reason(e));
         }
     }
 }

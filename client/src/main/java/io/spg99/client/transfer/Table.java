@@ -23,6 +23,28 @@ public record Table(
         long estimatedRows,
         boolean forcesRowSecurity) {
 
+    /** The planner reads the body of a function in an index, also if the query needs no index. */
+    private static final String PLANNING_CALLS_FUNCTIONS = """
+            SELECT count(*) FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND refobjid >= 16384
+                AND (classid, objid) IN (
+                    SELECT 'pg_class'::regclass::oid, indexrelid FROM pg_index WHERE indrelid = ?::regclass
+                    UNION ALL
+                    SELECT 'pg_statistic_ext'::regclass, oid FROM pg_statistic_ext WHERE stxrelid = ?::regclass)""";
+
+    /** Runs a query on this table. If a function may rely on the session's own search_path, the query gets that. */
+    public <T> List<T> query(Connection connection, String sql, Sql.Row<T> reader) throws SQLException {
+        if (Sql.number(connection, PLANNING_CALLS_FUNCTIONS, name, name) == 0) {
+            return Sql.list(connection, sql, reader);
+        }
+        Sql.execute(
+                connection,
+                "SELECT set_config(name, 'pg_catalog, ' || reset_val, false) FROM pg_settings"
+                        + " WHERE name = 'search_path' AND reset_val <> ''");
+        List<T> rows = Sql.list(connection, sql, reader);
+        Sql.execute(connection, "SET search_path = pg_catalog");
+        return rows;
+    }
+
     /** Returns the largest first. The session's search path must be {@code pg_catalog}. */
     public static List<Table> all(Connection connection, ImportOptions options) throws SQLException {
         return Sql.list(

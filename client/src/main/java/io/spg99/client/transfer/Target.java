@@ -42,6 +42,11 @@ public final class Target implements AutoCloseable {
 
     /** Creates an empty database. It replaces one whose import has failed or was interrupted, and no other. */
     public static Target create(Platform platform, String source, Progress progress) {
+        return create(platform, source, Optional.empty(), progress);
+    }
+
+    /** The same, with the source's locale. */
+    public static Target create(Platform platform, String source, Optional<String> locale, Progress progress) {
         Optional<Platform.Database> existing = platform.find();
         if (existing.isPresent()) {
             requireReplaceable(platform, existing.get());
@@ -51,7 +56,7 @@ public final class Target implements AutoCloseable {
             }
             platform.delete();
         }
-        Target target = new Target(platform, platform.create(source), RUNNING, true);
+        Target target = new Target(platform, platform.create(source, locale), RUNNING, true);
         Thread.ofPlatform().daemon().name("heartbeat").start(target::beat);
         return target;
     }

@@ -42,9 +42,16 @@ public final class TargetFacts {
     private final boolean known;
     private final Set<String> extensions;
     private final Predicate<String> collations;
+    private final Predicate<String> systemLocales;
     private final String locale;
 
-    private TargetFacts(boolean known, Set<String> extensions, Predicate<String> collations, String locale) {
+    private TargetFacts(
+            boolean known,
+            Set<String> extensions,
+            Predicate<String> collations,
+            Predicate<String> systemLocales,
+            String locale) {
+        this.systemLocales = systemLocales;
         this.known = known;
         this.extensions = extensions;
         this.collations = collations;
@@ -58,9 +65,15 @@ public final class TargetFacts {
 
     /** The same, for a database with this setting {@code locale}. */
     public static TargetFacts assumed(String locale) {
-        return new TargetFacts(false, CONTRIB, name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"), locale);
+        return new TargetFacts(
+                false,
+                CONTRIB,
+                name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"),
+                name -> name.matches("C(\\..*)?|POSIX"),
+                locale);
     }
 
+    /** The connection must stay open while the facts are used. */
     static TargetFacts of(Connection target) throws SQLException {
         return new TargetFacts(
                 true,
@@ -69,7 +82,27 @@ public final class TargetFacts {
                         target,
                         "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
                         ::contains,
+                name -> hasLocale(target, name),
                 Sql.text(target, "SELECT datlocale FROM pg_database WHERE datname = current_database()"));
+    }
+
+    private static boolean hasLocale(Connection target, String name) {
+        try {
+            Sql.text(target, "SELECT set_config('lc_monetary', ?, true)", name);
+            return true;
+        } catch (SQLException e) {
+            return false;
+        }
+    }
+
+    /** Whether these are the facts of a database that exists. */
+    public boolean isKnown() {
+        return known;
+    }
+
+    /** Whether the platform's machine is known to have this locale of the C library. */
+    public boolean hasLocale(String name) {
+        return systemLocales.test(name);
     }
 
     private static Set<String> words(String text) {
@@ -130,6 +163,14 @@ public final class TargetFacts {
     /** @param source the locale of the source's default collation */
     public List<Finding> sortOrder(String source) {
         return Findings.sortOrder(source, locale);
+    }
+
+    /**
+     * @param source a locale of the C library
+     * @param partitioned the tables whose partitions are ranges of text in that order
+     */
+    public List<Finding> otherLibrary(String source, Collection<String> partitioned) {
+        return locale.equals(SortOrder.CODE_POINTS) ? List.of() : Findings.otherLibrary(source, partitioned);
     }
 
     private static List<String> only(Collection<String> names, Predicate<String> wanted) {

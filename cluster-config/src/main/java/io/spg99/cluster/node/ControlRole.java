@@ -12,6 +12,8 @@ import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.StoredDatabases;
 import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.lifecycle.follow.FollowWatch;
+import io.spg99.lifecycle.follow.SubscriptionProbe;
 import io.spg99.lifecycle.group.GroupDrainer;
 import io.spg99.lifecycle.http.ApiPort;
 import io.spg99.lifecycle.http.ApiServices;
@@ -20,6 +22,8 @@ import io.spg99.lifecycle.http.EarlyApi;
 import io.spg99.lifecycle.http.HttpApi;
 import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.sql.SqlRunner;
+import io.spg99.lifecycle.sql.SqlSettings;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -103,25 +107,31 @@ final class ControlRole {
         }
         ensureKey(settings.secrets().apiKey());
         health.watch(catalog);
-        startApi(
-                apiSettings(),
-                new ApiServices(
-                        catalog,
-                        databases,
-                        new Secrets(new SecureRandom()),
-                        health,
-                        node.resources().meters(),
-                        this::gatewayAddress,
-                        Files.readString(node.pki().caCertificate()),
-                        admission(),
-                        nodes,
-                        usage,
-                        Optional.of(settings.secrets().apiMark()),
-                        new GatedHistories(databases, gate),
-                        Optional.of(rotation),
-                        Optional.of(unknownTimelines(catalog, gate))));
+        ApiServices services = new ApiServices(
+                catalog,
+                databases,
+                new Secrets(new SecureRandom()),
+                health,
+                node.resources().meters(),
+                this::gatewayAddress,
+                Files.readString(node.pki().caCertificate()),
+                admission(),
+                nodes,
+                usage,
+                Optional.of(settings.secrets().apiMark()),
+                new GatedHistories(databases, gate),
+                Optional.of(rotation),
+                Optional.of(unknownTimelines(catalog, gate)));
+        startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
         node.spawn(GroupDrainer.create(catalog, new GatedHistories(databases, gate), health.groups()), "group-drainer");
+        SqlRunner sql = new SqlRunner(
+                system, SqlSettings.from(system.settings().config()), services.gatewayAddress(), services::currentCa);
+        SubscriptionProbe probe =
+                new SubscriptionProbe(catalog, sql, settings.secrets().apiMark());
+        node.spawn(
+                FollowWatch.create(new FollowWatch.Ports(catalog.imports(), probe, health::onStalledImports)),
+                "follow-watch");
     }
 
     private TimelineSearch unknownTimelines(Catalog catalog, HistoryGate gate) {

@@ -113,6 +113,10 @@ final class HealthChecks {
         cluster.ifPresent(health -> health.damage().publish(status));
     }
 
+    void onStalledImports(List<String> databaseIds) {
+        cluster.ifPresent(health -> health.onStalledImports(databaseIds));
+    }
+
     GroupWatch groups() {
         return groups;
     }

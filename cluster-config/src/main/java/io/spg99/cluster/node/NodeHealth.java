@@ -71,6 +71,10 @@ final class NodeHealth implements Health {
         checks.onScrubbed(status);
     }
 
+    void onStalledImports(List<String> databaseIds) {
+        checks.onStalledImports(databaseIds);
+    }
+
     private void ping(Catalog catalog) {
         catalog.ping().whenComplete((done, failure) -> catalogAnswers = failure == null);
     }

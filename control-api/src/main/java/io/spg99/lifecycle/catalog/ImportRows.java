@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.Done;
 
 /** The marks of unfinished imports. They are no state of a Database actor, so older nodes cannot lose them. */
@@ -28,6 +29,14 @@ public final class ImportRows {
     /** A running import reports every few seconds. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
+    /** A database whose subscription a command of {@code spg99} has created. Its source ends with this text. */
+    private static final String FOLLOWERS = "WHERE d.state <> 'deleting' AND d.id IN (SELECT database_id FROM"
+            + " catalog.unfinished_import WHERE status = 'following' AND source LIKE '% (--follow)') ORDER BY d.id";
+
+    /** @param error why no change arrives */
+    public record Follower(DatabaseRow database, Optional<String> error) {}
+
+    private final AtomicBoolean hasNewFollower = new AtomicBoolean();
     private final Sql sql;
     private final Clock clock;
     private final TenantLogins logins;
@@ -89,19 +98,58 @@ public final class ImportRows {
 
     /** Fails with {@link CatalogConflict} if the database has no mark, or if a failed import is to go on. */
     public CompletionStage<Done> report(String databaseId, String status, Optional<String> error) {
+        return sql.<Done>transaction(connection -> {
+                    if (!status.equals(UnfinishedImport.FAILED)) {
+                        requireNotFailed(connection, databaseId);
+                    }
+                    try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.unfinished_import"
+                            + " SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
+                        update.setString(1, status);
+                        update.setString(2, error.orElse(null));
+                        update.setTimestamp(3, Timestamp.from(clock.instant()));
+                        update.setString(4, databaseId);
+                        if (update.executeUpdate() == 0) {
+                            throw new CatalogConflict(
+                                    "this database has no unfinished import: an import needs a new database");
+                        }
+                        return Done.getInstance();
+                    }
+                })
+                .whenComplete((done, failure) ->
+                        hasNewFollower.compareAndSet(false, status.equals(UnfinishedImport.FOLLOWING)));
+    }
+
+    /** Whether this node has stored the status {@code following} since the last call. */
+    public boolean takeNewFollower() {
+        return hasNewFollower.getAndSet(false);
+    }
+
+    public CompletionStage<List<Follower>> followers() {
         return sql.transaction(connection -> {
-            if (!status.equals(UnfinishedImport.FAILED)) {
-                requireNotFailed(connection, databaseId);
+            try (PreparedStatement select = connection.prepareStatement(DatabaseRows.SELECT + FOLLOWERS)) {
+                List<DatabaseRow> rows = DatabaseRows.rows(select);
+                Map<String, UnfinishedImport> marks = read(
+                        connection,
+                        rows.stream().map(row -> row.spec().databaseId()).toList(),
+                        "");
+                return rows.stream()
+                        .map(row -> new Follower(
+                                row,
+                                Optional.ofNullable(marks.get(row.spec().databaseId()))
+                                        .flatMap(UnfinishedImport::error)))
+                        .toList();
             }
-            try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.unfinished_import"
-                    + " SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
-                update.setString(1, status);
-                update.setString(2, error.orElse(null));
-                update.setTimestamp(3, Timestamp.from(clock.instant()));
-                update.setString(4, databaseId);
-                if (update.executeUpdate() == 0) {
-                    throw new CatalogConflict("this database has no unfinished import: an import needs a new database");
-                }
+        });
+    }
+
+    /** Stores or removes the error of an import, unless it has stopped having the status {@code following}. */
+    public CompletionStage<Done> stall(String databaseId, Optional<String> error) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement update = connection.prepareStatement(
+                    "UPDATE catalog.unfinished_import SET error = ? WHERE database_id = ? AND status = 'following'")) {
+                update.setString(1, error.orElse(null));
+                update.setString(2, databaseId);
+                update.executeUpdate();
                 return Done.getInstance();
             }
         });

@@ -10,6 +10,7 @@ import java.util.Optional;
  *
  * @param status {@code interrupted} is never stored: it is a running import whose reports have stopped
  * @param updatedAt the time of the import's last report
+ * @param error why it has failed; with the status {@code following}, why no change arrives
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record UnfinishedImport(

@@ -99,7 +99,7 @@ public record ApiServices(
     }
 
     /** {@link #gatewayCa}, or what has replaced it since the start. */
-    String currentCa() {
+    public String currentCa() {
         return admission.trustedCas().orElse(gatewayCa);
     }
 

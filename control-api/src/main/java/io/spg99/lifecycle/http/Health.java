@@ -53,7 +53,8 @@ public interface Health {
         CERTIFICATE,
         DAMAGE,
         POSTGRES_BUILD,
-        ZONE;
+        ZONE,
+        IMPORT;
 
         @JsonValue
         public String word() {

@@ -310,6 +310,13 @@ class ConsoleIT {
         browser.see("dialog", "leaves a replication slot at its source");
         browser.click("dialog button", "Cancel");
 
+        report.accept("\"following\", \"error\": \"No change arrives.\"");
+        page("#/databases?search=shop");
+        browser.see("td .state", "Import stalled");
+        browser.click("td a", "shop");
+        browser.see(".unfinished", "has stopped following the changes at old:5432/shop");
+        browser.see(".unfinished .problem", "No change arrives.");
+
         report.accept("\"failed\", \"error\": \"the source closed the connection\"");
         page("#/databases");
         browser.see("td .state", "Import failed");

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.Health.Problem;
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +23,7 @@ public final class ClusterHealth {
     private final LabelledGauges nodeGauges;
     private final KnownDamage damage;
 
+    private volatile List<Fault> imports = List.of();
     private volatile List<Problem> problems = List.of();
     private volatile ClusterFigures figures = ClusterFigures.NONE;
 
@@ -37,6 +39,23 @@ public final class ClusterHealth {
 
     public KnownDamage damage() {
         return damage;
+    }
+
+    /** @param databaseIds those whose import has stopped following its source */
+    public void onStalledImports(List<String> databaseIds) {
+        imports = databaseIds.stream()
+                .map(id -> new Fault(
+                        Health.Kind.IMPORT,
+                        null,
+                        id,
+                        "database %s has stopped following the source of its import, whose disk fills with WAL"
+                                .formatted(id),
+                        "'spg99 db list' shows its import as stalled, and 'spg99 db show' says what to do"))
+                .toList();
+    }
+
+    List<Fault> importFaults() {
+        return imports;
     }
 
     public List<Problem> problems() {

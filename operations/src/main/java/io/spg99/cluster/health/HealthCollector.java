@@ -96,6 +96,7 @@ public final class HealthCollector {
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), state.homes(), ports.lagLimit(), now);
         List<Fault> faults = new ArrayList<>(diagnosis.faults());
         faults.addAll(ports.result().damage().faults());
+        faults.addAll(ports.result().importFaults());
         ClusterFigures figures = diagnosis.figures();
         faults.addAll(ZoneFaults.find(view.nodes(), figures.safekeepers()));
         ProblemHistory history = state.history().next(faults, now);

@@ -9,8 +9,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The statements of a plain dump of one database. It accepts the psql commands that pg_dump writes, none of which has
- * an effect here, and refuses all others. It also leaves out what {@code --clean} drops, because the target is empty.
+ * The statements of a plain dump of one database. It passes over the {@link PsqlCommands} that need no effect here,
+ * and refuses all others. It also leaves out what {@code --clean} drops, because the target is empty.
  */
 public final class DumpScript {
 
@@ -18,10 +18,6 @@ public final class DumpScript {
     private static final String TRAILER = "PostgreSQL database dump complete";
     private static final String CLUSTER_HEADER = "PostgreSQL database cluster dump";
     private static final Pattern VERSION = Pattern.compile("Dumped from database version (\\d{1,3})\\b.*");
-
-    /** A plain name, a quoted name, or the form that pg_dump uses for other names. */
-    private static final Pattern DATABASE =
-            Pattern.compile("[\\w.]+|\"([^\"]|\"\")+\"|-reuse-previous=on \"dbname=([^\"]|\"\")+\"");
 
     /** With --clean, a view that has a circular dependency is first replaced by one that selects only NULLs. */
     private static final String PLACEHOLDER = "AS SELECT NULL : :";
@@ -36,7 +32,9 @@ public final class DumpScript {
     private final ScriptReader reader;
     private Optional<String> database = Optional.empty();
     private Optional<Integer> serverVersion = Optional.empty();
+    private int sessions = 1;
     private boolean trailerDue;
+    private boolean statementDue;
     private boolean onlyPreambleSoFar = true;
     private boolean inExcludedSchema;
 
@@ -60,19 +58,30 @@ public final class DumpScript {
         return serverVersion;
     }
 
+    /** Returns how many sessions psql would have begun so far. */
+    public int sessions() {
+        return sessions;
+    }
+
+    /** Whether a dump has ended after a whole statement, but without its last comment. Ask at the end. */
+    public boolean lacksLastComment() {
+        return trailerDue;
+    }
+
     public Optional<Statement> next() throws IOException {
         for (Optional<Item> item = reader.next(); item.isPresent(); item = reader.next()) {
             switch (item.get()) {
                 case Item.Comment comment -> read(comment);
                 case Item.MetaCommand command -> check(command);
                 case Statement statement -> {
+                    statementDue = false;
                     if (isWanted(statement)) {
                         return Optional.of(statement);
                     }
                 }
             }
         }
-        if (trailerDue) {
+        if (trailerDue && (statementDue || onlyPreambleSoFar)) {
             throw BadDump.truncated("it lacks pg_dump's last comment, '" + TRAILER + "'");
         }
         return Optional.empty();
@@ -102,6 +111,7 @@ public final class DumpScript {
                     serverVersion = Optional.of(Integer.parseInt(version.group(1)));
                 }
                 Matcher entry = ENTRY.matcher(comment.text());
+                statementDue |= comment.text().matches("(\\w+ for )?Name: .*");
                 if (entry.matches()) {
                     String schema = schema(entry.group(1), entry.group(2), entry.group(3));
                     schemas.add(schema);
@@ -122,31 +132,19 @@ public final class DumpScript {
     }
 
     private void check(Item.MetaCommand command) throws BadDump {
-        String arguments = command.arguments();
-        boolean fromPgDump = switch (command.name()) {
-            case "\\restrict", "\\unrestrict" -> arguments.matches("[A-Za-z0-9]+");
-            // It precedes the \connect to a name that needs quotes. A SET client_encoding follows.
-            case "\\encoding" -> arguments.equals("SQL_ASCII");
-            case "\\connect" -> DATABASE.matcher(arguments).matches();
-            // Outside the rows of a COPY, this line has nothing to end.
-            case "\\." -> arguments.isEmpty();
-            default -> false;
-        };
-        if (!fromPgDump) {
+        Optional<String> connected = PsqlCommands.check(command, text);
+        sessions += PsqlCommands.connects(command) ? 1 : 0;
+        if (connected.isEmpty() || connected.equals(database)) {
+            return;
+        }
+        // A script can connect to another database first, to create its own.
+        if (!onlyPreambleSoFar
+                || database.filter(name -> !name.matches("postgres|template1")).isPresent()) {
             throw BadDump.at(
                     command.line(),
-                    "%s is a psql command that pg_dump does not write in this form, and import runs only SQL;"
-                                    .formatted(command.name().replaceFirst("(?s)^(.[A-Za-z_]{1,20}|..).*", "$1"))
-                            + " remove the line");
+                    "\\connect changes to a second database, but import fills one; dump each with pg_dump");
         }
-        if (command.name().equals("\\connect")) {
-            if (database.map(first -> !first.equals(arguments)).orElse(!onlyPreambleSoFar)) {
-                throw BadDump.at(
-                        command.line(),
-                        "\\connect changes to a second database, but import fills one; dump each with pg_dump");
-            }
-            database = Optional.of(arguments);
-        }
+        database = connected;
     }
 
     private boolean isWanted(Statement statement) throws BadDump {
@@ -164,7 +162,10 @@ public final class DumpScript {
         }
         onlyPreambleSoFar &= statement.startsWith("SET")
                 || statement.startsWith("SELECT pg_catalog . set_config")
-                || statement.has(1, "DATABASE");
+                || statement.has(1, "DATABASE")
+                || statement.contains("ON DATABASE")
+                || statement.has(1, "ROLE")
+                || (statement.has(1, "USER") && !statement.has(2, "MAPPING"));
         // pg_dump sets the parameters for an object before its comment.
         return !inExcludedSchema || statement.startsWith("SET") || statement.startsWith("RESET");
     }

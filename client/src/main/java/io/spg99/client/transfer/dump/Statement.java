@@ -75,6 +75,11 @@ public record Statement(long line, String text, List<Token> tokens) implements I
         return written;
     }
 
+    /** Returns the name at this index, with its schema if one is written. */
+    public String qualifiedName(int index) {
+        return value(index) + (has(index + 1, ".") ? "." + value(index + 2) : "");
+    }
+
     /** PostgreSQL folds only ASCII letters. */
     private static String foldedToLowerCase(String word) {
         char[] letters = word.toCharArray();

@@ -198,7 +198,8 @@ final class StatementLexer {
     private int take() throws IOException {
         int next = input.read();
         if (next == Input.END) {
-            throw BadDump.truncated("it ends in the statement or comment that begins on line " + line);
+            throw BadDump.truncated("it ends in the statement or comment that begins on line " + line
+                    + " (a last statement needs its semicolon too)");
         }
         if (next == 0) {
             throw BadDump.at(input.line(), "there is a zero byte, so the file is damaged or is no SQL script");

@@ -2,6 +2,8 @@ package io.spg99.client.transfer.export;
 
 import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.ExportedRoles;
+import io.spg99.client.transfer.OwnerInheritance;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
@@ -19,20 +21,18 @@ public final class Export {
     /**
      * What the user should know about a dump.
      *
-     * @param roles those that own something in it or have a privilege
+     * @param roles those that own something in it, or have a privilege or a setting
      * @param unloggedTables they are empty in a branch
      */
     public record Result(List<String> roles, List<String> unloggedTables) {}
-
-    private static final String ROLES_NOT_INHERITED = """
-            SELECT quote_ident(rolname) FROM pg_roles
-            WHERE rolname !~ '^pg_' AND pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') AND NOT pg_has_role(oid, 'USAGE')
-            """;
 
     private static final String ROLES_IN_DUMP = """
             SELECT DISTINCT rolname FROM pg_shdepend JOIN pg_roles ON pg_roles.oid = refobjid
             WHERE refclassid = 'pg_authid'::regclass AND rolname !~ '^(pg|spg99)_'
               AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+            UNION
+            SELECT rolname FROM pg_db_role_setting JOIN pg_roles ON pg_roles.oid = setrole
+            WHERE setdatabase <> 0 AND rolname !~ '^(pg|spg99)_'
             ORDER BY 1
             """;
 
@@ -51,7 +51,11 @@ public final class Export {
             Sql.execute(changes, "SET ROLE NONE");
             // Keeps the database's event triggers from firing.
             Sql.execute(changes, "SET session_replication_role = replica");
-            inheritAllRoles(changes);
+            String roles = ExportedRoles.write(changes, branch.user());
+            OwnerInheritance.takeAll(changes);
+            // A table's owner can have revoked its own right to read it.
+            Sql.execute(changes, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
+            DumpedProperties.store(changes, branch, roles);
             Sql.execute(before, "BEGIN ISOLATION LEVEL REPEATABLE READ");
             String snapshot = Sql.text(before, "SELECT pg_export_snapshot()");
             // pg_dump reads FORCE from the snapshot, while the server applies the table's present setting.
@@ -72,20 +76,5 @@ public final class Export {
         } catch (SQLException e) {
             throw TransferFailure.of("cannot read the temporary branch", e);
         }
-    }
-
-    /** Each new role can be the administrator of further ones. */
-    private static void inheritAllRoles(Connection connection) throws SQLException {
-        List<String> previous = List.of();
-        List<String> roles = Sql.strings(connection, ROLES_NOT_INHERITED);
-        while (!roles.isEmpty() && !roles.equals(previous)) {
-            for (String role : roles) {
-                Sql.execute(connection, "GRANT " + role + " TO CURRENT_USER WITH INHERIT TRUE");
-            }
-            previous = roles;
-            roles = Sql.strings(connection, ROLES_NOT_INHERITED);
-        }
-        // A table's owner can have revoked its own right to read it.
-        Sql.execute(connection, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
     }
 }

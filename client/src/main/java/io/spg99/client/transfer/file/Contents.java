@@ -8,6 +8,8 @@ import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.StoredSettings;
+import io.spg99.client.transfer.StoredSettings.Setting;
 import io.spg99.client.transfer.TargetFacts;
 import io.spg99.client.transfer.dump.BadDump;
 import io.spg99.client.transfer.dump.DumpScript;
@@ -30,6 +32,9 @@ final class Contents {
     private final DatabaseStatements database = new DatabaseStatements();
     private final Set<String> namedRoles = new TreeSet<>();
     private final Set<String> definedRoles = new TreeSet<>();
+    private final PolicyRoles policyRoles = new PolicyRoles();
+    private final SchemaUse schemas = new SchemaUse();
+    private final MoneyText money = new MoneyText();
     private boolean hasObjects;
     private boolean hasDatabase;
     private boolean stopsPgRestore;
@@ -55,7 +60,7 @@ final class Contents {
     private void add(Statement statement) throws IOException {
         Treatment treatment = Treatment.of(statement, options);
         switch (treatment) {
-            case COPY -> rows.addCopy(statement, script.copyRows((bytes, offset, length) -> rowBytes += length));
+            case COPY -> addCopy(statement);
             case INSERT -> rows.addInsert(statement);
             case SETTING -> database.addSetting(statement);
             case OF_DATABASE -> database.addProperty(statement);
@@ -70,13 +75,25 @@ final class Contents {
         }
         if (treatment != Treatment.LEAVE_OUT) {
             namedRoles.addAll(NamedRoles.in(statement));
+            schemas.add(statement);
         }
         check.add(statement);
         stopsPgRestore |= Treatment.stopsPgRestore(statement);
     }
 
+    private void addCopy(Statement statement) throws IOException {
+        MoneyText.Sample sample = money.sampleOf(statement);
+        rows.addCopy(statement, script.copyRows((bytes, offset, length) -> {
+            rowBytes += length;
+            sample.write(bytes, offset, length);
+        }));
+        sample.examine();
+    }
+
     private void addObject(Statement statement) {
         rows.addOther(statement);
+        money.addObject(statement);
+        policyRoles.add(statement);
         hasObjects |= statement.startsWith("CREATE");
         if (statement.startsWith("CREATE ROLE")
                 || (statement.startsWith("CREATE USER") && !statement.has(2, "MAPPING"))) {
@@ -86,8 +103,30 @@ final class Contents {
 
     /** Returns the roles that must exist before the dump is loaded. */
     Roles roles() {
-        return Roles.named(
-                namedRoles.stream().filter(role -> !definedRoles.contains(role)).toList());
+        List<String> missing =
+                namedRoles.stream().filter(role -> !definedRoles.contains(role)).toList();
+        if (database.exportedRoles().isPresent()) {
+            return database.exportedRoles().get().with(missing);
+        }
+        return Roles.named(missing, policyRoles.withheld(database.owner()));
+    }
+
+    /** Returns the settings to store. Supabase's schema for extensions is on the path of its databases. */
+    StoredSettings settings(Roles roles) {
+        return database.settings(roles)
+                .over(
+                        schemas.ofExtensionsOnly().contains("extensions")
+                                ? List.of(new Setting(Optional.empty(), "search_path", "\"$user\", public, extensions"))
+                                : List.of());
+    }
+
+    /** Returns the schemas into which the file puts extensions without creating them. */
+    Set<String> schemasToCreate() {
+        return schemas.ofExtensionsOnly();
+    }
+
+    FileCheck check() {
+        return check;
     }
 
     FileRows rows() {
@@ -111,14 +150,20 @@ final class Contents {
                 new ArrayList<>(check.findings(target, options, script.text().encoding()));
         Roles roles = roles();
         findings.addAll(roles.findings());
+        findings.addAll(settings(roles).findings(roles, target));
+        findings.addAll(schemas.findings(check.extensions().stream()
+                .filter(name -> !options.excludedExtensions().contains(name))
+                .toList()));
+        findings.addAll(money.findings(database.moneyLocale(), target));
         findings.addAll(Finding.about(
                 namedRoles.stream()
                         .filter(role -> roles.isKept(role) && !definedRoles.contains(role))
+                        .filter(role -> database.exportedRoles().isEmpty())
                         .toList(),
                 WARNING,
                 "role",
-                "A dump has no passwords and no memberships, so these roles arrive without them",
-                "Add them with ALTER ROLE ... LOGIN PASSWORD and GRANT, or import from the server's DSN."));
+                "A dump has no passwords, memberships or attributes such as BYPASSRLS, so these roles arrive without them",
+                "Add them with ALTER ROLE and GRANT, or import from the server's DSN."));
         findings.addAll(Finding.about(
                 Stream.concat(
                                 options.excludedSchemas().stream()
@@ -141,6 +186,13 @@ final class Contents {
                     "file",
                     "The file has rows, but creates no tables, and an import fills a new database.",
                     "Make the dump without --data-only."));
+        }
+        if (script.lacksLastComment()) {
+            findings.add(new Finding(
+                    WARNING,
+                    "file",
+                    "The file ends after a whole statement, but without pg_dump's last comment, so it may be truncated.",
+                    "If nobody has edited it, copy it again, or make a new dump."));
         }
         if (!hasDatabase) {
             findings.add(new Finding(

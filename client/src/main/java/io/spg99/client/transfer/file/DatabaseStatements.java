@@ -1,12 +1,13 @@
 package io.spg99.client.transfer.file;
 
-import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.StoredSettings;
 import io.spg99.client.transfer.StoredSettings.Setting;
 import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.dump.Statement;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -19,9 +20,18 @@ final class DatabaseStatements {
     private final List<Setting> settings = new ArrayList<>();
     private final List<Statement> properties = new ArrayList<>();
     private String owner = "";
+    private Optional<ExportedRoles> exportedRoles = Optional.empty();
 
     void setOwner(String role) {
         owner = role;
+    }
+
+    Optional<String> owner() {
+        return Optional.of(owner).filter(name -> !name.isEmpty());
+    }
+
+    Optional<ExportedRoles> exportedRoles() {
+        return exportedRoles;
     }
 
     /** @param statement ALTER DATABASE d SET name TO …, or ALTER ROLE r IN DATABASE d SET name TO … */
@@ -41,26 +51,43 @@ final class DatabaseStatements {
                 ofRole ? Optional.of(statement.value(2)) : Optional.empty(), name.toString(), String.join("", parts)));
     }
 
-    void addProperty(Statement statement) {
+    void addProperty(Statement statement) throws IOException {
         properties.add(statement);
+        if (statement.startsWith("COMMENT")) {
+            exportedRoles = ExportedRoles.in(statement.value(5));
+        }
+    }
+
+    /** A provider's internal roles have settings that would not suit the application. */
+    StoredSettings settings(Roles roles) {
+        return new StoredSettings(settings.stream()
+                .filter(setting -> setting.role()
+                        .map(role -> roles.isKept(role) || role.equals(owner))
+                        .orElse(true))
+                .toList());
+    }
+
+    /** Returns the lc_monetary under which the dump was made, if the dump tells. */
+    Optional<String> moneyLocale() {
+        return settings.stream()
+                .filter(setting -> setting.name().equals("lc_monetary")
+                        && setting.role().orElse(owner).equals(owner))
+                .map(Setting::value)
+                .reduce((first, last) -> last);
     }
 
     /** Call it when the roles are mapped. */
-    void apply(Target target, Connection connection, Roles roles, Progress progress) throws SQLException {
+    void applyProperties(Target target, Connection connection, Roles roles) throws SQLException {
         String database = Sql.identifier(target.endpoint().database());
         for (Statement property : properties) {
-            // The owner has every privilege on its database, and must keep them.
-            if (NamedRoles.in(property).stream().allMatch(roles::isKept)) {
+            if (property.startsWith("COMMENT") && exportedRoles.isPresent()) {
+                String comment = ExportedRoles.without(property.value(5));
+                Sql.execute(connection, "COMMENT ON DATABASE " + database + " IS " + Sql.literal(comment));
+            } else if (NamedRoles.in(property).stream().allMatch(roles::isKept)) {
+                // The owner has every privilege on its database, and must keep them.
                 int name = Treatment.databaseName(property);
                 Sql.execute(connection, property.replace(name, name, database));
             }
         }
-        // A provider's internal roles have settings that would not suit the application.
-        new StoredSettings(settings.stream()
-                        .filter(setting -> setting.role()
-                                .map(role -> roles.isKept(role) || role.equals(owner))
-                                .orElse(true))
-                        .toList())
-                .apply(target, roles, progress);
     }
 }

@@ -15,12 +15,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Finds, in the statements of a dump, the objects that will not carry over as they are. */
 final class FileCheck {
 
     private static final Pattern COLLATION = Pattern.compile("COLLATE \"?pg_catalog\"?\\.(?:\"([^\"]+)\"|(\\w+))");
+
+    private static final Pattern WITH_OIDS = Pattern.compile("(?i)\\)\\s*WITH\\s*\\(\\s*oids\\s*=\\s*true");
 
     private static final List<String> ONLY_FOR_SUPERUSERS = List.of(
             "OPERATOR FAMILY",
@@ -36,6 +39,9 @@ final class FileCheck {
     private final Set<String> unlogged = new TreeSet<>();
     private final Set<String> replication = new TreeSet<>();
     private final Set<String> needingSuperuser = new LinkedHashSet<>();
+    private final Set<String> withOids = new TreeSet<>();
+    private final Set<String> superusers = new TreeSet<>();
+    private boolean usesCLibrary;
     private Optional<String> locale = Optional.empty();
     private Optional<String> databaseEncoding = Optional.empty();
 
@@ -49,14 +55,20 @@ final class FileCheck {
             locale = Stream.of("ICU_LOCALE", "BUILTIN_LOCALE", "LC_COLLATE", "LOCALE")
                     .flatMap(name -> option(statement, name).stream())
                     .findFirst();
-        } else if (statement.startsWith("CREATE")) {
+            usesCLibrary = option(statement, "LOCALE_PROVIDER").orElse("libc").equals("libc");
+        } else if ((statement.has(1, "ROLE") || statement.has(1, "USER")) && statement.indexOf("SUPERUSER") > 2) {
+            superusers.add(statement.value(2));
+        } else if (statement.startsWith("CREATE") && !Treatment.definesPlpgsql(statement)) {
             addObject(statement);
         }
     }
 
     private static Optional<String> option(Statement statement, String name) {
-        int index = statement.indexOf(name + " =");
-        return index < 0 ? Optional.empty() : Optional.of(statement.value(index + 2));
+        // The database's own name can be one of these words.
+        return IntStream.range(3, statement.tokens().size())
+                .filter(index -> statement.has(index, name))
+                .mapToObj(index -> statement.value(statement.has(index + 1, "=") ? index + 2 : index + 1))
+                .findFirst();
     }
 
     private void addObject(Statement statement) {
@@ -73,6 +85,11 @@ final class FileCheck {
                 .matcher(statement.text())
                 .results()
                 .forEach(name -> collations.add(name.group(name.group(1) == null ? 2 : 1)));
+        if (statement.has(1, "TABLE")
+                && (statement.contains("WITH OIDS")
+                        || WITH_OIDS.matcher(statement.text()).find())) {
+            withOids.add(name(statement, 2));
+        }
         if (statement.has(1, "UNLOGGED TABLE")) {
             unlogged.add(name(statement, 3));
         } else if (statement.has(1, "PUBLICATION") || statement.has(1, "SUBSCRIPTION")) {
@@ -99,6 +116,15 @@ final class FileCheck {
         return statement.written(index) + (statement.has(index + 1, ".") ? "." + statement.written(index + 2) : "");
     }
 
+    /** Returns the locale of the dumped database, as the dump spells it. */
+    Optional<String> locale() {
+        return locale;
+    }
+
+    boolean usesCLibrary() {
+        return usesCLibrary;
+    }
+
     Set<String> extensions() {
         return Set.copyOf(extensions);
     }
@@ -115,6 +141,18 @@ final class FileCheck {
                 "object",
                 "Only a superuser can create these objects",
                 "Make a dump without them, or leave their schema out with --exclude-schema."));
+        findings.addAll(Finding.about(
+                withOids,
+                BLOCKER,
+                "object",
+                "PostgreSQL 17 cannot create these tables WITH OIDS",
+                "Remove that clause."));
+        findings.addAll(Finding.about(
+                superusers,
+                BLOCKER,
+                "role",
+                "The file gives SUPERUSER to these roles, and no role can have that",
+                "Remove that word."));
         findings.addAll(Findings.encoding(databaseEncoding.orElse(fileEncoding)));
         locale.ifPresent(name -> findings.addAll(target.sortOrder(name)));
         findings.addAll(Findings.tablespaces(tablespaces));

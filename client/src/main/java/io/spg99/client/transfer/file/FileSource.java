@@ -2,22 +2,28 @@ package io.spg99.client.transfer.file;
 
 import io.spg99.client.transfer.Backlog;
 import io.spg99.client.transfer.Finding;
+import io.spg99.client.transfer.Findings;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Restore;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.RowCounts;
 import io.spg99.client.transfer.Source;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.StoredSettings;
 import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.TargetFacts;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.client.transfer.dump.BadDump;
+import io.spg99.settings.SortOrder;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +48,18 @@ public final class FileSource implements Source {
 
     @Override
     public List<Finding> check(TargetFacts facts) {
-        return contents().findings(facts);
+        List<Finding> findings = new ArrayList<>(contents().findings(facts));
+        FileCheck check = contents().check();
+        if (check.usesCLibrary()
+                && locale().filter(name -> !name.equals(SortOrder.CODE_POINTS)).isPresent()) {
+            findings.addAll(facts.otherLibrary(check.locale().orElseThrow(), List.of()));
+        }
+        return findings;
+    }
+
+    @Override
+    public Optional<String> locale() {
+        return contents().check().locale().flatMap(Findings::locale);
     }
 
     /** Reads the whole file at the first call, so a damaged one is refused before a database exists. */
@@ -57,7 +74,10 @@ public final class FileSource implements Source {
     public Optional<RowCounts> copyInto(Target target, Progress progress) {
         Contents found = contents();
         Roles roles = found.roles();
+        StoredSettings settings = found.settings(roles);
+        settings.applyBeforeLoad(target, roles);
         try {
+            createSchemas(target, found.schemasToCreate());
             if (file.isParallelArchive()
                     && !found.stopsPgRestore()
                     && options.excludedSchemas().isEmpty()) {
@@ -68,11 +88,28 @@ public final class FileSource implements Source {
             close();
             try (Connection connection = target.connect()) {
                 Optional<RowCounts> counts = found.rows().expected(connection);
-                found.database().apply(target, connection, roles, progress);
+                LaggingSequences.report(connection, progress);
+                found.database().applyProperties(target, connection, roles);
+                settings.apply(target, roles, progress);
                 return counts;
             }
         } catch (SQLException e) {
             throw TransferFailure.of("cannot load " + description() + " into " + target.name(), e);
+        }
+    }
+
+    @Override
+    public void finish(Target target) {
+        contents().roles().ownerInheritance().apply(target);
+    }
+
+    private static void createSchemas(Target target, Set<String> names) throws SQLException {
+        for (String name : names) {
+            try (Connection connection = target.connect()) {
+                Sql.execute(
+                        connection,
+                        "CREATE SCHEMA %1$s; GRANT USAGE ON SCHEMA %1$s TO PUBLIC".formatted(Sql.identifier(name)));
+            }
         }
     }
 

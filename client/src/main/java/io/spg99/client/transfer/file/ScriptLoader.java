@@ -1,11 +1,13 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.client.transfer.FunctionPaths;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Privileges;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Restore;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.StoredSettings;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.client.transfer.dump.BadDump;
 import io.spg99.client.transfer.dump.DumpScript;
@@ -15,6 +17,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -42,6 +45,9 @@ final class ScriptLoader {
     private final BooleanSupplier tooFarAhead;
     private final List<Statement> inserts = new ArrayList<>();
     private final List<Statement> last = new ArrayList<>();
+    private boolean hasNewFunctions;
+    private boolean hasNewObjects;
+    private int sessions = 1;
     private long insertChars;
     private long lastAsked = System.nanoTime();
 
@@ -54,6 +60,26 @@ final class ScriptLoader {
         this.connection = connection.unwrap(BaseConnection.class);
         this.options = options;
         this.privileges = new Privileges(connection);
+        beginSession();
+    }
+
+    /** A script that connects again expects the settings of a new session. */
+    private void beginSession() throws SQLException {
+        Sql.execute(connection, "RESET ROLE; RESET ALL; SET standard_conforming_strings = on");
+        useStored("timezone", "UTC");
+        // The driver reads only dates in the ISO style, so only their order is taken.
+        String style =
+                StoredSettings.ofOwner(connection, "datestyle").orElse("").toLowerCase(Locale.ROOT);
+        Sql.execute(
+                connection,
+                "SET datestyle = ISO, "
+                        + (style.contains("ymd") ? "YMD" : style.matches(".*(dmy|german|\\beuro).*") ? "DMY" : "MDY"));
+    }
+
+    /** The driver begins with this machine's time zone, and a stored value can name what the dump has since created. */
+    private void useStored(String name, String otherwise) throws SQLException {
+        String value = StoredSettings.ofOwner(connection, name).orElse(otherwise);
+        Sql.text(connection, "SELECT pg_catalog.set_config(?, ?, false)", name, value);
     }
 
     /** Runs all statements but those for {@link #finish} and those about the database itself. */
@@ -62,9 +88,14 @@ final class ScriptLoader {
             Statement statement = next.get();
             Treatment treatment = Treatment.of(statement, options);
             awaitSnapshots();
-            if (treatment != Treatment.INSERT || insertChars >= BATCH_CHARS) {
+            if (treatment != Treatment.INSERT || insertChars >= BATCH_CHARS || script.sessions() != sessions) {
                 sendInserts();
             }
+            if (script.sessions() != sessions) {
+                sessions = script.sessions();
+                connectAgain(statement);
+            }
+            lendPaths(statement, treatment);
             switch (treatment) {
                 case RUN -> run(statement, Treatment.sql(statement, roles));
                 case COPY -> copy(statement, script);
@@ -84,9 +115,39 @@ final class ScriptLoader {
         privileges.report(progress);
     }
 
+    private void connectAgain(Statement next) throws BadDump {
+        if (!isOutsideTransaction()) {
+            throw BadDump.at(next.line(), "the \\connect before this line is in a transaction: a BEGIN has no COMMIT");
+        }
+        try {
+            beginSession();
+        } catch (SQLException e) {
+            throw failed(next.line(), next, e);
+        }
+    }
+
+    /** A table's definition can run a function, and so can its rows. By then the function can name further tables. */
+    private void lendPaths(Statement statement, Treatment treatment) throws BadDump {
+        boolean rows = treatment == Treatment.COPY || treatment == Treatment.INSERT || treatment == Treatment.LAST;
+        boolean table = statement.startsWith("CREATE") && (statement.has(1, "TABLE") || statement.contains("INDEX"));
+        try {
+            // A script that does not empty the path, as pg_dump does, runs its functions as under psql.
+            if ((rows ? hasNewObjects : table && hasNewFunctions)
+                    && Sql.text(connection, "SHOW search_path").matches("(\"\")?")) {
+                FunctionPaths.lend(connection);
+            }
+        } catch (SQLException e) {
+            throw failed(statement.line(), statement, e);
+        }
+        hasNewFunctions = (statement.startsWith("CREATE") && statement.contains("FUNCTION"))
+                || (hasNewFunctions && !rows && !table);
+        hasNewObjects = !rows && (hasNewObjects || statement.startsWith("CREATE"));
+    }
+
     /** Call it when the roles are mapped. */
     void finish() throws SQLException, BadDump {
         Sql.execute(connection, "RESET ROLE");
+        useStored("default_text_search_config", "pg_catalog.english");
         Restore.withoutForcedPolicies(connection, () -> {
             for (Statement statement : last) {
                 run(statement, statement.text());

@@ -5,6 +5,7 @@ import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.TargetFacts;
 import io.spg99.client.transfer.dump.Statement;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** What an import does with a statement of a dump. {@code Restore} makes the same choices for an archive. */
@@ -26,6 +27,10 @@ enum Treatment {
     private static final Pattern COLUMN_VERSION = Pattern.compile("\\(pg_attver=\\d+\\)");
 
     private static final Pattern COLUMN_VERSION_IN_LIST = Pattern.compile("pg_attver=\\d+, ?|, ?pg_attver=\\d+");
+
+    /** PostgreSQL has removed these settings, or accepts only their default. psql goes on after the error. */
+    private static final Set<String> OLD_SETTINGS = Set.of(
+            "default_with_oids", "sql_inheritance", "add_missing_from", "regex_flavor", "operator_precedence_warning");
 
     static Treatment of(Statement statement, ImportOptions options) {
         if (statement.startsWith("INSERT INTO")) {
@@ -60,6 +65,8 @@ enum Treatment {
                 || statement.startsWith("SELECT * FROM pg_catalog . pg_restore_relation_stats")
                 || statement.startsWith("SELECT * FROM pg_catalog . pg_restore_attribute_stats")
                 || createsPublicSchema(statement)
+                || setsOldSetting(statement)
+                || definesPlpgsql(statement)
                 || COLUMN_VERSION.matcher(columnOptions(statement)).matches()
                 || extension(statement)
                         .filter(name -> options.excludedExtensions().contains(name)
@@ -96,6 +103,27 @@ enum Treatment {
         return statement.startsWith("CREATE SCHEMA") && statement.value(2).equals("public");
     }
 
+    private static boolean setsOldSetting(Statement statement) {
+        return statement.startsWith("SET") && OLD_SETTINGS.contains(statement.value(1));
+    }
+
+    /** Every database has this language, and it belongs to the platform. Before version 9.0, a dump created it. */
+    static boolean definesPlpgsql(Statement statement) {
+        if (!statement.startsWith("CREATE") && !statement.startsWith("ALTER")) {
+            return false;
+        }
+        int kind = statement.has(1, "OR REPLACE") ? 3 : 1;
+        if (statement.has(kind, "FUNCTION")) {
+            return statement
+                    .value(statement.has(kind + 2, ".") ? kind + 3 : kind + 1)
+                    .matches("plpgsql_(call_handler|validator)");
+        }
+        kind += statement.has(kind, "TRUSTED") ? 1 : 0;
+        kind += statement.has(kind, "PROCEDURAL") ? 1 : 0;
+        return (statement.has(kind, "LANGUAGE") || statement.has(kind, "EXTENSION"))
+                && statement.value(kind + 1).equals("plpgsql");
+    }
+
     /** Returns the parentheses of ALTER TABLE … ALTER COLUMN … SET (…), or the empty string. */
     private static String columnOptions(Statement statement) {
         int last = statement.tokens().size() - 1;
@@ -108,7 +136,9 @@ enum Treatment {
 
     /** Whether pg_restore would fail at this statement, which the loader leaves out or changes. */
     static boolean stopsPgRestore(Statement statement) {
-        return createsPublicSchema(statement) || columnOptions(statement).contains("pg_attver=");
+        return createsPublicSchema(statement)
+                || definesPlpgsql(statement)
+                || columnOptions(statement).contains("pg_attver=");
     }
 
     /** Returns the text to send for a statement that is {@link #RUN}. */

@@ -1,6 +1,7 @@
 package io.spg99.client.transfer.follow;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** @param began a reading of {@link System#nanoTime} */
@@ -8,6 +9,10 @@ record Deadline(long began, Duration limit) {
 
     static Deadline after(Duration limit) {
         return new Deadline(System.nanoTime(), limit);
+    }
+
+    static Deadline never() {
+        return after(ChronoUnit.FOREVER.getDuration());
     }
 
     boolean hasPassed() {

@@ -188,7 +188,7 @@ final class FollowCheck {
             findings.add(new Finding(
                     WARNING,
                     "follow",
-                    "Large objects are copied once, and their later changes are not followed.",
+                    "Large objects are copied once, and the cutover is refused if they have changed since.",
                     "Do not write them until the cutover, or import without --follow."));
         }
     }

@@ -3,18 +3,15 @@ package io.spg99.client.transfer.follow;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Platform;
 import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.TransferFailure;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
-import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /**
- * What can be done with a database that follows its source: show the lag, cut over, or give up.
+ * What can be done with a database that follows its source: show the lag, compare, cut over, or give up.
  *
  * <p>A cutover takes effect when it removes the import's mark. If it is interrupted before that, the next one follows
  * again and repeats every check. If it is interrupted later, the next one only cleans up.
@@ -25,10 +22,21 @@ public final class Following {
     private final Platform.Database database;
     private final SourceObjects objects;
     private final Optional<Endpoint> given;
+    private final Map<String, String> environment;
     private final Progress progress;
+
+    private interface Work<T> {
+        T run(Target target, Subscription subscription, Link link, Notes notes) throws SQLException;
+    }
 
     /** @param given replaces the connection string that the subscription has, for this command's own connections */
     public Following(Platform platform, Optional<Endpoint> given, Progress progress) {
+        this(platform, given, System.getenv(), progress);
+    }
+
+    /** @param environment in which PostgreSQL's programs are found */
+    public Following(Platform platform, Optional<Endpoint> given, Map<String, String> environment, Progress progress) {
+        this.environment = environment;
         this.platform = platform;
         this.database =
                 platform.find().orElseThrow(() -> new TransferFailure("there is no database " + platform.name()));
@@ -39,18 +47,27 @@ public final class Following {
 
     /** Waits until the database has what the source has now, and returns the bytes of WAL that it then lags behind. */
     public long catchUp() {
-        try (Target target = Target.open(platform);
-                Subscription subscription = new Subscription(target.endpoint(), objects)) {
-            Endpoint source = requireSource(subscription);
-            Notes notes = subscription.notes();
-            subscription.resume(notes);
-            try (Link link = new Link(platform.name(), source, objects, notes, progress)) {
+        try {
+            return whileFollowing((target, subscription, link, notes) -> {
                 link.requireSameSchema();
-                link.await(link.slot().end(), Deadline.after(ChronoUnit.FOREVER.getDuration()));
+                link.await(link.slot().end(), Deadline.never());
                 return link.slot().lag();
-            }
+            });
         } catch (SQLException e) {
             throw TransferFailure.of("cannot read the lag of " + platform.name(), e);
+        }
+    }
+
+    /** Fails if a cutover would. It compares all tables, and returns their number. The source may be in use. */
+    public long compare() {
+        if (!database.status().equals(Optional.of(Target.FOLLOWING))) {
+            throw new TransferFailure(platform.name() + " is not following a source");
+        }
+        try {
+            return whileFollowing((target, subscription, link, notes) ->
+                    new Cutover(target, subscription, link, notes, progress).compareInUse());
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot compare " + platform.name() + " with its source", e);
         }
     }
 
@@ -60,7 +77,11 @@ public final class Following {
             if (database.status().isEmpty()) {
                 finishCleanup();
             } else if (database.status().get().equals(Target.FOLLOWING)) {
-                cutOverFollowing(Deadline.after(limit));
+                whileFollowing((target, subscription, link, notes) -> {
+                            new Cutover(target, subscription, link, notes, progress).run(limit);
+                            return clean(subscription, link.endpoint());
+                        })
+                        .ifPresent(progress::say);
             } else {
                 throw new TransferFailure("%s is not following a source: the status of its import is %s"
                         .formatted(platform.name(), database.status().get()));
@@ -70,40 +91,24 @@ public final class Following {
         }
     }
 
-    private void cutOverFollowing(Deadline deadline) throws SQLException {
+    private <T> T whileFollowing(Work<T> work) throws SQLException {
         try (Target target = Target.open(platform);
                 Subscription subscription = new Subscription(target.endpoint(), objects)) {
-            Endpoint source = requireSource(subscription);
+            Endpoint stored = requireSource(subscription);
+            Endpoint source = given.orElse(stored);
             Notes notes = subscription.notes();
             subscription.resume(notes);
-            try (Link link = new Link(platform.name(), source, objects, notes, progress)) {
-                Connection here = subscription.connection();
-                QuietSource.State state = new QuietSource(link, here, notes.options(), deadline).await(progress);
-                state.sequences().writeTo(here);
-                warnOfLargeObjects(link.source(), here);
-                subscription.pause(notes);
-                target.finish();
-                progress.say(String.format(
-                        Locale.ROOT,
-                        "%s has all %,d rows of %,d followed tables, and the values of %,d sequences. Nothing that is"
-                                + " written to %s from now on arrives.",
-                        platform.name(),
-                        state.counts().rows(),
-                        state.counts().tableCount(),
-                        state.sequences().calls().size(),
-                        source));
+            try (Link link = new Link(platform.name(), source, objects, notes, environment, progress)) {
+                // This password has just worked. The address stays, because the platform may need another than this
+                // machine.
+                if (source.user().equals(stored.user())
+                        && source.password().isPresent()
+                        && !source.password().equals(stored.password())) {
+                    subscription.connectTo(
+                            stored.with("password", source.password().get()));
+                }
+                return work.run(target, subscription, link, notes);
             }
-            clean(subscription, source).ifPresent(progress::say);
-        }
-    }
-
-    private void warnOfLargeObjects(Connection source, Connection target) throws SQLException {
-        String count = "SELECT count(*) FROM pg_largeobject_metadata";
-        long there = Sql.number(source, count);
-        long here = Sql.number(target, count);
-        if (there != here) {
-            progress.say("warning: Large objects are not followed. The source has %d, and %s has %d."
-                    .formatted(there, platform.name(), here));
         }
     }
 
@@ -154,10 +159,9 @@ public final class Following {
     }
 
     private Endpoint requireSource(Subscription subscription) throws SQLException {
-        Endpoint stored = subscription
+        return subscription
                 .source()
                 .orElseThrow(() -> new TransferFailure("%s has lost its subscription, so changes are missing: %s"
                         .formatted(platform.name(), Link.howToGiveUp(platform.name()))));
-        return given.orElse(stored);
     }
 }

@@ -1,22 +1,35 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.client.transfer.Background;
+import io.spg99.client.transfer.Checksum;
+import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.RolesAndSettings;
+import io.spg99.client.transfer.RowCounts;
 import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.Table;
 import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
-/** Watches how far a database has followed its source, through the source's replication slot. */
+/** The source of a database that follows it: how far its slot is, and what has changed beside the rows. */
 final class Link implements AutoCloseable {
 
     private static final String SLOT = """
             SELECT confirmed_flush_lsn - '0/0', pg_current_wal_flush_lsn() - '0/0', coalesce(active_pid, 0)
             FROM pg_replication_slots WHERE slot_name = ?""";
+
+    /** This commit flushes the WAL of all earlier ones, including asynchronous commits. It changes no data. */
+    private static final String MARK = "SELECT pg_logical_emit_message(true, 'spg99', 'cutover'::text) - '0/0',"
+            + " set_config('synchronous_commit', 'local', true)";
 
     private static final Duration SHORT_PAUSE = Duration.ofMillis(5);
     private static final Duration LONG_PAUSE = Duration.ofMillis(100);
@@ -41,16 +54,33 @@ final class Link implements AutoCloseable {
     private final SourceObjects objects;
     private final Notes notes;
     private final Progress progress;
+    private final ClientPrograms programs;
     private final Connection source;
 
     /** @param database as {@code TENANT/DB} */
-    Link(String database, Endpoint endpoint, SourceObjects objects, Notes notes, Progress progress) {
+    Link(
+            String database,
+            Endpoint endpoint,
+            SourceObjects objects,
+            Notes notes,
+            Map<String, String> environment,
+            Progress progress) {
         this.database = database;
         this.endpoint = endpoint;
         this.objects = objects;
         this.notes = notes;
         this.progress = progress;
+        this.programs = programs(environment, notes.baseline().dumpMajor());
         this.source = endpoint.connect();
+    }
+
+    /** Two versions of pg_dump write the same schema differently. */
+    private static ClientPrograms programs(Map<String, String> environment, int dumpMajor) {
+        return dumpMajor == 0 ? ClientPrograms.find(environment, 1) : ClientPrograms.exactly(environment, dumpMajor);
+    }
+
+    Endpoint endpoint() {
+        return endpoint;
     }
 
     static String howToGiveUp(String database) {
@@ -72,23 +102,75 @@ final class Link implements AutoCloseable {
         return found.getFirst();
     }
 
-    void requireSameSchema() throws SQLException {
-        List<String> changes = notes.schema().changes(Schema.of(source, notes.options()));
-        if (!changes.isEmpty()) {
-            throw new TransferFailure(("the schema at the source has changed, and %s cannot follow that: %s. Undo the"
-                            + " change at the source, or %s")
-                    .formatted(database, Finding.some(changes), howToGiveUp(database)));
+    Background<List<String>> schemaChanges() {
+        return new Background<>("cannot read the schema of " + endpoint, () -> {
+            if (notes.baseline().dumpMajor() > 0) {
+                return notes.schema().changes(Schema.of(programs, endpoint, notes.options()));
+            }
+            try (Connection own = endpoint.connect()) {
+                return notes.schema().changes(CatalogSchema.of(own, notes.options()));
+            }
+        });
+    }
+
+    void requireSameSchema() {
+        try (Background<List<String>> changes = schemaChanges()) {
+            requireNone(changes.join());
         }
     }
 
-    /** Equal row counts would not reveal the updates that a table has missed. */
-    void requirePublished(int tables) throws SQLException {
-        String published =
-                "SELECT count(*) FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid WHERE pubname = ?";
-        if (Sql.number(source, published, objects.name()) != tables) {
+    /** The slot still has the rows that were written while a column was different, and they can never be applied. */
+    void requireNone(List<String> schemaChanges) {
+        if (!schemaChanges.isEmpty()) {
+            throw new TransferFailure(
+                    ("the schema at the source has changed, and %s cannot follow that: %s. Undoing the"
+                                    + " change helps only if no row was written to a new or altered table since. Otherwise, %s")
+                            .formatted(database, Finding.some(schemaChanges), howToGiveUp(database)));
+        }
+    }
+
+    RolesAndSettings rolesAndSettings() throws SQLException {
+        return new RolesAndSettings(source, endpoint, Optional.of(programs), notes.options());
+    }
+
+    Map<String, String> storage() throws SQLException {
+        return Baseline.storageOf(source, objects);
+    }
+
+    /** @param subscribed how many tables the subscription has */
+    List<Table> publishedTables(long subscribed) throws SQLException {
+        Set<String> published = storage().keySet();
+        if (published.size() != subscribed) {
+            requireSameSchema();
             throw new TransferFailure("the publication %s was changed at the source, so changes may be missing: %s"
                     .formatted(objects.name(), howToGiveUp(database)));
         }
+        return Table.all(source, notes.options()).stream()
+                .filter(table -> published.contains(table.name()))
+                .toList();
+    }
+
+    /** Compares the large objects and these tables, which must not change meanwhile. */
+    List<String> differences(Connection target, List<Table> tables) throws SQLException {
+        Checksum method = Checksum.forSource(source);
+        try (Background<RowCounts> here =
+                new Background<>("cannot read " + database, () -> RowCounts.of(target, tables, method))) {
+            return RowCounts.of(source, tables, method).otherValues(here.join());
+        }
+    }
+
+    void requireEqual(List<String> differences) {
+        if (!differences.isEmpty()) {
+            throw new TransferFailure(
+                    ("the contents of %s differ from the source's, so there is no cutover. Replication"
+                                    + " carries neither large objects nor a rewrite such as ALTER ... TYPE ... USING: %s")
+                            .formatted(Finding.some(differences), howToGiveUp(database)));
+        }
+    }
+
+    /** Waits until the database has every commit that the source has now. */
+    void catchUp(Deadline deadline) throws SQLException {
+        await(Sql.number(source, MARK), deadline);
     }
 
     /** Waits until the database has every commit before a position, and reports the lag meanwhile. */
@@ -99,11 +181,12 @@ final class Link implements AutoCloseable {
         Duration pause = SHORT_PAUSE;
         for (Slot slot = reported; slot.confirmed() < position; slot = slot()) {
             if (report.hasPassed()) {
-                requireSameSchema();
                 // A large transaction moves the slot only at its end, but its sender stays.
                 if (slot.confirmed() > reported.confirmed()
                         || (slot.sender() != 0 && slot.sender() == reported.sender())) {
                     stalled = Deadline.after(STALL_LIMIT);
+                } else {
+                    requireSameSchema();
                 }
                 progress.say("Lag: " + Progress.bytes(slot.lag()) + (slot.sender() == 0 ? " (not connected)" : ""));
                 reported = slot;
@@ -113,7 +196,8 @@ final class Link implements AutoCloseable {
             if (stalled.hasPassed()) {
                 throw new TransferFailure(
                         ("%1$s has stopped following, and 'spg99 logs %1$s' shows why. The source keeps"
-                                        + " its WAL meanwhile. Remove the cause, or %2$s")
+                                        + " its WAL meanwhile. If the source can be reached again, following goes on. If a"
+                                        + " change does not fit a table, %2$s")
                                 .formatted(database, howToGiveUp(database)));
             }
             if (deadline.hasPassed()) {

@@ -1,6 +1,7 @@
 package io.spg99.client.transfer.follow;
 
 import io.spg99.client.transfer.AtExit;
+import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.Import;
@@ -45,7 +46,13 @@ public final class LiveSource implements Source {
 
     @Override
     public List<Finding> check(TargetFacts facts) {
-        return Stream.concat(server.check(facts).stream(), findings.stream()).toList();
+        return Stream.concat(server.check(facts, true).stream(), findings.stream())
+                .toList();
+    }
+
+    @Override
+    public Optional<String> locale() {
+        return server.locale();
     }
 
     @Override
@@ -57,7 +64,7 @@ public final class LiveSource implements Source {
     public Import.Result begin(Platform platform, Progress progress) {
         Import.requirePossible(this, platform, progress);
         Optional<SourceObjects> replaced = platform.find().map(database -> SourceObjects.of(database.id()));
-        try (Target target = Target.create(platform, description(), progress)) {
+        try (Target target = Target.create(platform, description(), locale(), progress)) {
             SourceObjects objects = SourceObjects.of(target.id());
             try {
                 probe(target, objects);
@@ -102,12 +109,14 @@ public final class LiveSource implements Source {
     /** The publication must be older than the slot, because the slot sees the catalogs as they were at each change. */
     private Import.Result copyAndSubscribe(Target target, SourceObjects objects, Progress progress)
             throws SQLException {
-        Schema schema;
-        List<String> tables;
+        ClientPrograms programs = server.programs();
+        Schema schema = Schema.of(programs, endpoint, options);
+        Baseline baseline;
         try (Connection source = endpoint.connect()) {
-            schema = Schema.of(source, options);
-            tables = FollowCheck.relations(source, options, FollowCheck.PUBLISHED);
+            List<String> tables = FollowCheck.relations(source, options, FollowCheck.PUBLISHED);
             progress.step("Creating the publication").during(() -> objects.publish(source, tables));
+            baseline = new Baseline(
+                    programs.major(), server.rolesAndSettings().hashes(), Baseline.storageOf(source, objects));
         }
         try (StartingPoint start = new StartingPoint(endpoint, objects)) {
             progress.step("Waiting for the source's open transactions")
@@ -117,13 +126,13 @@ public final class LiveSource implements Source {
             Import.Result result = Import.copy(this, target, options, progress);
             try (Connection source = endpoint.connect();
                     Subscription subscription = new Subscription(target.endpoint(), objects)) {
-                List<String> changes = schema.changes(Schema.of(source, options));
+                List<String> changes = schema.changes(Schema.of(programs, endpoint, options));
                 if (!changes.isEmpty()) {
                     throw new TransferFailure(
                             "the schema at the source has changed during the copy: " + Finding.some(changes));
                 }
                 start.keep(source);
-                subscription.create(endpoint, options.excludedSchemas(), schema, tables.size());
+                subscription.create(endpoint, options.excludedSchemas(), schema, baseline);
                 markFollowing(target, subscription);
             }
             return result;

@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
  * What later commands must know of an import. It is stored as the subscription's comment, so that they can run on any
  * machine. After the header, each line has a kind and its URL-encoded values.
  */
-record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspensions) {
+record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspensions, Baseline baseline) {
 
-    private static final String HEADER = "spg99 db import --follow, version 1";
+    private static final String HEADER = "spg99 db import --follow, version ";
 
     /** The two statements that turn something off while the database follows, and on again at the cutover. */
     record Suspension(String off, String on) {}
@@ -30,15 +30,29 @@ record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspe
         suspensions = List.copyOf(suspensions);
     }
 
+    /** The notes of version 1, which has no baseline. */
+    Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspensions) {
+        this(excludedSchemas, schema, suspensions, Baseline.UNKNOWN);
+    }
+
+    Notes with(Baseline other) {
+        return new Notes(excludedSchemas, schema, suspensions, other);
+    }
+
     ImportOptions options() {
         return new ImportOptions(1, excludedSchemas, List.of());
     }
 
     String text() {
-        List<String> lines = new ArrayList<>(List.of(HEADER));
+        List<String> lines = new ArrayList<>(List.of(HEADER + (baseline.equals(Baseline.UNKNOWN) ? 1 : 2)));
         excludedSchemas.forEach(name -> lines.add(line("exclude", name)));
         new TreeMap<>(schema.hashes()).forEach((object, hash) -> lines.add(line("object", object, hash)));
         suspensions.forEach(suspension -> lines.add(line("suspend", suspension.off(), suspension.on())));
+        if (baseline.dumpMajor() > 0) {
+            lines.add(line("pg_dump", String.valueOf(baseline.dumpMajor())));
+        }
+        new TreeMap<>(baseline.rolesAndSettings()).forEach((part, hash) -> lines.add(line("part", part, hash)));
+        new TreeMap<>(baseline.storage()).forEach((table, text) -> lines.add(line("storage", table, text)));
         return String.join("\n", lines);
     }
 
@@ -47,12 +61,15 @@ record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspe
     }
 
     static Notes parse(String text) {
-        if (!text.lines().findFirst().orElse("").equals(HEADER)) {
+        if (!List.of(HEADER + 1, HEADER + 2).contains(text.lines().findFirst().orElse(""))) {
             throw unreadable();
         }
         List<String> excluded = new ArrayList<>();
         Map<String, String> hashes = new HashMap<>();
         List<Suspension> suspensions = new ArrayList<>();
+        int dumpMajor = 0;
+        Map<String, String> parts = new HashMap<>();
+        Map<String, String> storage = new HashMap<>();
         for (String line : text.lines().skip(1).toList()) {
             List<String> words = Arrays.stream(line.split(" ", -1))
                     .map(word -> URLDecoder.decode(word, UTF_8))
@@ -61,10 +78,13 @@ record Notes(List<String> excludedSchemas, Schema schema, List<Suspension> suspe
                 case "exclude/2" -> excluded.add(words.get(1));
                 case "object/3" -> hashes.put(words.get(1), words.get(2));
                 case "suspend/3" -> suspensions.add(new Suspension(words.get(1), words.get(2)));
+                case "pg_dump/2" -> dumpMajor = Integer.parseInt(words.get(1));
+                case "part/3" -> parts.put(words.get(1), words.get(2));
+                case "storage/3" -> storage.put(words.get(1), words.get(2));
                 default -> throw unreadable();
             }
         }
-        return new Notes(excluded, new Schema(hashes), suspensions);
+        return new Notes(excluded, new Schema(hashes), suspensions, new Baseline(dumpMajor, parts, storage));
     }
 
     private static TransferFailure unreadable() {

@@ -2,21 +2,24 @@ package io.spg99.client.transfer.follow;
 
 import io.spg99.client.transfer.Background;
 import io.spg99.client.transfer.Finding;
-import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Progress;
-import io.spg99.client.transfer.RowCounts;
+import io.spg99.client.transfer.RolesAndSettings;
 import io.spg99.client.transfer.Sql;
-import io.spg99.client.transfer.TransferFailure;
+import io.spg99.client.transfer.Table;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * Waits for a time in which the source's tables do not change, and compares both databases within it.
+ * Waits for a time in which the source's tables do not change, and reads within it what replication does not carry.
  *
  * <p>The source's WAL cannot tell whether they change, because other databases and VACUUM write to it too. But each
  * transaction that arrives takes a transaction ID in the target, where nothing else writes.
@@ -29,6 +32,11 @@ final class QuietSource {
     /** The least time without a write, including the comparison. */
     private static final Duration QUIET = Duration.ofMillis(750);
 
+    /** The quiet time has room to compare the smallest tables, up to this size and number together. */
+    private static final long SMALL_BYTES = 8L << 20;
+
+    private static final int SMALL_TABLES = 50;
+
     private static final String NEXT_TRANSACTION = "SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint";
 
     /** Every role sees these columns. Autovacuum has no user. */
@@ -38,44 +46,35 @@ final class QuietSource {
             UNION ALL
             SELECT 'prepared transaction ' || gid FROM pg_prepared_xacts WHERE database = current_database()""";
 
-    /** This commit flushes the WAL of all earlier ones, including asynchronous commits. It changes no data. */
-    private static final String MARK = "SELECT pg_logical_emit_message(true, 'spg99', 'cutover'::text) - '0/0',"
-            + " set_config('synchronous_commit', 'local', true)";
-
     /** What was read while the source was quiet. */
-    record State(RowCounts counts, Sequences sequences) {}
-
-    /** @param root a hash can put a row into another partition on another server, so partitions count together */
-    private record Table(String name, String root) {}
+    record State(Sequences sequences, RolesAndSettings rolesAndSettings) {}
 
     private final Link link;
     private final Connection source;
     private final Connection target;
-    private final ImportOptions options;
     private final Deadline deadline;
 
-    QuietSource(Link link, Connection target, ImportOptions options, Deadline deadline) {
+    QuietSource(Link link, Connection target, Deadline deadline) {
         this.link = link;
         this.source = link.source();
         this.target = target;
-        this.options = options;
         this.deadline = deadline;
     }
 
-    /** @throws TransferFailure if the schemas or the row counts differ */
-    State await(Progress progress) throws SQLException {
-        link.requireSameSchema();
-        List<Table> tables = Sql.list(
-                target,
-                "SELECT srrelid::regclass::text, coalesce(pg_partition_root(srrelid), srrelid::regclass)::text"
-                        + " FROM pg_subscription_rel",
-                row -> new Table(row.getString(1), row.getString(2)));
-        link.requirePublished(tables.size());
-        catchUp();
+    /** Whether the source's application is still writing. */
+    boolean isInUse() throws SQLException {
+        link.catchUp(deadline);
+        long applied = Sql.number(target, NEXT_TRANSACTION);
+        Deadline.after(FIRST_LOOK).await();
+        return !isQuietSince(applied);
+    }
+
+    /** @throws TransferFailure if the schemas or the contents differ */
+    State await(List<Table> tables, Notes notes, Progress progress) throws SQLException {
         Progress.Step waiting = progress.step("Waiting until the source is quiet");
         try (waiting) {
             while (!deadline.hasPassed()) {
-                Optional<State> state = attempt(tables);
+                Optional<State> state = attempt(tables, notes);
                 if (state.isPresent()) {
                     return state.get();
                 }
@@ -86,31 +85,51 @@ final class QuietSource {
                 .formatted(open.isEmpty() ? "" : ", by " + Finding.some(open)));
     }
 
-    private Optional<State> attempt(List<Table> tables) throws SQLException {
+    private Optional<State> attempt(List<Table> tables, Notes notes) throws SQLException {
         long applied = Sql.number(target, NEXT_TRANSACTION);
         Deadline quiet = Deadline.after(QUIET);
         Deadline.after(FIRST_LOOK).await();
         if (!isQuietSince(applied)) {
             return Optional.empty();
         }
-        RowCounts expected;
-        RowCounts actual;
-        try (Background<RowCounts> here = new Background<>("cannot count the rows", () -> count(target, tables))) {
-            link.requireSameSchema();
-            expected = count(source, tables);
-            actual = here.join();
-        }
+        Map<String, String> storage = link.storage();
+        List<String> differences =
+                link.differences(target, toCompare(tables, notes.baseline().storage(), storage));
         quiet.await();
-        link.requireSameSchema();
-        Sequences sequences = Sequences.of(source, options);
-        if (!isQuietSince(applied)) {
+        State state;
+        try (Background<List<String>> changes = link.schemaChanges()) {
+            state = new State(Sequences.of(source, notes.options()), link.rolesAndSettings());
+            link.requireNone(changes.join());
+        }
+        if (!isQuietSince(applied) || !link.storage().equals(storage)) {
             return Optional.empty();
         }
-        List<String> differences = expected.differences(actual);
-        if (!differences.isEmpty()) {
-            throw new TransferFailure("the row counts differ, so there is no cutover: " + Finding.some(differences));
+        link.requireEqual(differences);
+        return Optional.of(state);
+    }
+
+    /** Returns the tables that were rewritten and the smallest ones, each with all partitions of its root. */
+    private static List<Table> toCompare(List<Table> tables, Map<String, String> known, Map<String, String> now) {
+        Set<String> roots = new HashSet<>();
+        Map<String, List<Table>> parts = tables.stream().collect(Collectors.groupingBy(Table::root));
+        long bytes = 0;
+        int number = 0;
+        for (List<Table> root : parts.values().stream()
+                .sorted(Comparator.comparingLong(QuietSource::bytes))
+                .toList()) {
+            bytes += bytes(root);
+            number += root.size();
+            if ((bytes <= SMALL_BYTES && number <= SMALL_TABLES)
+                    || root.stream()
+                            .anyMatch(table -> !Objects.equals(known.get(table.name()), now.get(table.name())))) {
+                roots.add(root.getFirst().root());
+            }
         }
-        return Optional.of(new State(actual, sequences));
+        return tables.stream().filter(table -> roots.contains(table.root())).toList();
+    }
+
+    private static long bytes(List<Table> tables) {
+        return tables.stream().mapToLong(Table::bytes).sum();
     }
 
     /** Open transactions are listed first, so one that commits meanwhile is before the mark. */
@@ -119,19 +138,7 @@ final class QuietSource {
                 || !Sql.strings(source, OPEN_WRITES).isEmpty()) {
             return false;
         }
-        catchUp();
+        link.catchUp(deadline);
         return Sql.number(target, NEXT_TRANSACTION) == applied;
-    }
-
-    private void catchUp() throws SQLException {
-        link.await(Sql.number(source, MARK), deadline);
-    }
-
-    private static RowCounts count(Connection connection, List<Table> tables) throws SQLException {
-        Map<String, Long> counts = new TreeMap<>();
-        for (Table table : tables) {
-            counts.merge(table.root(), Sql.number(connection, "SELECT count(*) FROM ONLY " + table.name()), Long::sum);
-        }
-        return new RowCounts(counts);
     }
 }

@@ -1,13 +1,23 @@
 package io.spg99.client.transfer.follow;
 
+import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.Hash;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.Sql;
-import java.sql.Connection;
-import java.sql.SQLException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * A hash of the definition of each object at the source. Logical replication carries no change of a definition, and
@@ -17,61 +27,58 @@ import java.util.TreeMap;
  */
 record Schema(Map<String, String> hashes) {
 
+    /** pg_dump waits for a lock on each table, and a migration may hold one for long. */
+    private static final String LOCK_LIMIT = "--lock-wait-timeout=30s";
+
+    private static final Pattern HEADER = Pattern.compile("-- Name: (.*); Type: ([A-Z ]+); Schema: (.*); Owner: .*");
+
+    /** Some builds keep a version of each column in this option. */
+    private static final Pattern COLUMN_VERSION = Pattern.compile("pg_attver=\\d+");
+
+    /** pg_dump writes these before the header of the object that they are for. */
+    private static final Pattern FOR_THE_NEXT = Pattern.compile("SET default_(tablespace|table_access_method) = .*");
+
     Schema {
         hashes = Map.copyOf(hashes);
     }
 
-    static Schema of(Connection source, ImportOptions options) throws SQLException {
-        Map<String, String> hashes = new TreeMap<>();
-        Sql.list(source, query(options), row -> Map.entry(row.getString(1), row.getString(2)))
-                .forEach(object -> hashes.put(object.getKey(), object.getValue()));
+    /** Reads the source with {@code pg_dump --schema-only}. */
+    static Schema of(ClientPrograms programs, Endpoint source, ImportOptions options) {
+        List<String> arguments = new ArrayList<>(
+                List.of("--schema-only", "--no-publications", "--no-subscriptions", "--encoding=UTF8", LOCK_LIMIT));
+        options.excludedSchemas().forEach(name -> arguments.add("--exclude-schema=" + Sql.identifier(name)));
+        return programs.read("pg_dump", Optional.of(source), arguments, Schema::parse);
+    }
+
+    static Schema parse(InputStream dump) throws IOException {
+        Map<String, String> hashes = new HashMap<>();
+        BufferedReader lines = new BufferedReader(new InputStreamReader(dump, StandardCharsets.UTF_8));
+        String object = "";
+        for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+            Matcher header = HEADER.matcher(line);
+            if (header.matches()) {
+                object = name(header.group(2), header.group(3), header.group(1));
+            } else if (line.equals("-- PostgreSQL database dump complete")) {
+                object = "";
+            }
+            if (!object.isEmpty()
+                    && !line.isEmpty()
+                    && !FOR_THE_NEXT.matcher(line).matches()) {
+                hashes.put(
+                        object,
+                        Hash.of(hashes.getOrDefault(object, "")
+                                + COLUMN_VERSION.matcher(line).replaceAll("")));
+            }
+        }
         return new Schema(hashes);
     }
 
-    /**
-     * It reads the catalogs' columns, because functions such as pg_get_viewdef would wait for locks. A table's OID and
-     * its columns' numbers reveal one that was dropped and created again, whose rows the subscription would miss.
-     */
-    private static String query(ImportOptions options) {
-        return """
-            WITH n AS (SELECT n.oid, n.nspname, n.nspacl FROM pg_namespace n WHERE %s),
-            c AS (SELECT c.*, c.oid::regclass::text AS name FROM pg_class c JOIN n ON n.oid = c.relnamespace WHERE %s)
-            SELECT object, left(md5(string_agg(definition, ',' ORDER BY definition)), 16) FROM (
-                SELECT CASE relkind WHEN 'S' THEN 'sequence ' WHEN 'v' THEN 'view ' WHEN 'm' THEN 'materialized view '
-                        WHEN 'c' THEN 'type ' ELSE 'table ' END || name,
-                    (CASE relkind WHEN 'r' THEN oid END, relpersistence, relowner, relacl, relrowsecurity,
-                        relforcerowsecurity, relpartbound,
-                        ARRAY(SELECT (attnum, attname, atttypid, atttypmod, attcollation, attnotnull, attidentity,
-                                attacl, (SELECT adbin FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum))
-                            FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
-                            ORDER BY attnum),
-                        ARRAY(SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid ORDER BY inhseqno),
-                        ARRAY(SELECT md5(ev_action::text) FROM pg_rewrite WHERE ev_class = c.oid ORDER BY rulename),
-                        (SELECT s FROM pg_sequence s WHERE seqrelid = c.oid))::text
-                    FROM c WHERE relkind NOT IN ('i', 'I')
-                UNION ALL SELECT 'index ' || name, (indrelid, indisunique, indkey, indclass, indexprs, indpred)::text
-                    FROM c JOIN pg_index ON indexrelid = c.oid WHERE indisvalid
-                UNION ALL SELECT 'constraint ' || conname || coalesce(' of ' || c.name, ''),
-                        (contype, conkey, confrelid, confkey, confupdtype, confdeltype, condeferrable, conbin)::text
-                    FROM pg_constraint JOIN n ON n.oid = connamespace LEFT JOIN c ON c.oid = conrelid
-                UNION ALL SELECT 'trigger ' || tgname || ' of ' || name,
-                        (tgfoid, tgtype, tgenabled, tgargs, tgqual)::text
-                    FROM c JOIN pg_trigger ON tgrelid = c.oid WHERE NOT tgisinternal
-                UNION ALL SELECT 'policy ' || polname || ' of ' || name, (polcmd, polroles, polqual, polwithcheck)::text
-                    FROM c JOIN pg_policy ON polrelid = c.oid
-                UNION ALL SELECT 'function ' || nspname || '.' || proname,
-                        (proargtypes, prorettype, prosrc, proconfig, prosecdef, proacl,
-                            to_jsonb(p) -> 'prosqlbody')::text
-                    FROM pg_proc p JOIN n ON n.oid = pronamespace WHERE %s
-                UNION ALL SELECT 'type ' || nspname || '.' || typname, (typbasetype, typnotnull, typdefault,
-                        ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder))::text
-                    FROM pg_type t JOIN n ON n.oid = typnamespace WHERE typtype IN ('d', 'e', 'r')
-                UNION ALL SELECT 'schema ' || nspname, concat(nspacl) FROM n
-                UNION ALL SELECT 'extension ' || extname, '' FROM pg_extension
-            ) objects (object, definition) GROUP BY object""".formatted(
-                        options.copiedSchema(),
-                        Sql.outsideExtensions("pg_class", "c.oid"),
-                        Sql.outsideExtensions("pg_proc", "p.oid"));
+    private static String name(String type, String schema, String name) {
+        String kind = type.toLowerCase(Locale.ROOT);
+        if (kind.endsWith("acl") || kind.equals("comment")) {
+            return kind.replace("acl", "privileges") + " of " + name + (schema.equals("-") ? "" : " in " + schema);
+        }
+        return kind + " " + (schema.equals("-") ? "" : schema + ".") + name;
     }
 
     /** Describes each object that differs in {@code now}. */

@@ -1,6 +1,8 @@
 package io.spg99.client.transfer.follow;
 
 import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.FunctionPaths;
+import io.spg99.client.transfer.OwnerInheritance;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.client.transfer.follow.Notes.Suspension;
@@ -17,7 +19,7 @@ final class Subscription implements AutoCloseable {
 
     /**
      * A worker cannot write to a table whose policies apply to its owner. A trigger that fires for a worker has fired
-     * at the source already, and its changes arrive by replication.
+     * at the source already, and its changes arrive by replication. Two settings would keep a worker from reading values.
      */
     private static final String SUSPENSIONS = """
             SELECT format('ALTER TABLE ONLY %s NO FORCE ROW LEVEL SECURITY', oid::regclass),
@@ -28,7 +30,11 @@ final class Subscription implements AutoCloseable {
                    format('ALTER TABLE ONLY %s ENABLE %s TRIGGER %I', c.oid::regclass,
                        CASE tgenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END, tgname)
             FROM pg_trigger JOIN pg_class c ON c.oid = tgrelid
-            WHERE relkind = 'r' AND tgenabled IN ('A', 'R') AND NOT tgisinternal AND pg_has_role(relowner, 'USAGE')""";
+            WHERE relkind = 'r' AND tgenabled IN ('A', 'R') AND NOT tgisinternal AND pg_has_role(relowner, 'USAGE')
+            UNION ALL
+            SELECT format('%s SET %s = %s', owner, name, value), format('%s RESET %s', owner, name)
+            FROM (VALUES ('xmloption', 'content'), ('array_nulls', 'on')) settings (name, value),
+                format('ALTER ROLE CURRENT_USER IN DATABASE %I', current_database()) owner""";
 
     private final Connection connection;
     private final String name;
@@ -56,16 +62,17 @@ final class Subscription implements AutoCloseable {
     }
 
     /** Begins to follow from the slot, which must exist. */
-    void create(Endpoint source, List<String> excludedSchemas, Schema schema, int tables) throws SQLException {
-        Notes notes = new Notes(
-                excludedSchemas,
-                schema,
-                Sql.list(connection, SUSPENSIONS, row -> new Suspension(row.getString(1), row.getString(2))));
+    void create(Endpoint source, List<String> excludedSchemas, Schema schema, Baseline baseline) throws SQLException {
+        List<Suspension> suspensions =
+                Sql.list(connection, SUSPENSIONS, row -> new Suspension(row.getString(1), row.getString(2)));
+        FunctionPaths.needed(connection).forEach(loan -> suspensions.add(new Suspension(loan.give(), loan.takeBack())));
+        Notes notes = new Notes(excludedSchemas, schema, suspensions, baseline);
         begin();
         executeAll(notes.suspensions().stream().map(Suspension::off).toList());
         Sql.execute(connection, creation(source, "enabled = true"));
-        Sql.execute(connection, "COMMENT ON SUBSCRIPTION " + name + " IS " + Sql.literal(notes.text()));
-        if (Sql.number(connection, "SELECT count(*) FROM pg_subscription_rel") != tables) {
+        Sql.execute(connection, comment(notes));
+        if (Sql.number(connection, "SELECT count(*) FROM pg_subscription_rel")
+                != baseline.storage().size()) {
             throw new TransferFailure("the platform does not find the publication's tables at " + source
                     + ": that address must name the same server for the platform as for this machine");
         }
@@ -89,6 +96,10 @@ final class Subscription implements AutoCloseable {
         return new Endpoint(parameters).conninfo() + " password='" + password + "'";
     }
 
+    void connectTo(Endpoint source) throws SQLException {
+        Sql.inTransaction(connection, List.of(alter("CONNECTION " + Sql.literal(conninfo(source)))));
+    }
+
     boolean exists() throws SQLException {
         return !column("subname").isEmpty();
     }
@@ -107,32 +118,42 @@ final class Subscription implements AutoCloseable {
         return Notes.parse(String.join("", column("coalesce(obj_description(oid, 'pg_subscription'), '')")));
     }
 
-    /** Stops following, and turns on what was suspended. */
-    void pause(Notes notes) throws SQLException {
+    void store(Notes notes) throws SQLException {
+        Sql.inTransaction(connection, List.of(comment(notes)));
+    }
+
+    private String comment(Notes notes) {
+        return "COMMENT ON SUBSCRIPTION " + name + " IS " + Sql.literal(notes.text());
+    }
+
+    /** Stops following, turns on what was suspended, and takes from the owner what only following has needed. */
+    void pause(Notes notes, OwnerInheritance inheritance) throws SQLException {
         List<String> statements = new ArrayList<>(List.of(alter("DISABLE")));
         notes.suspensions().forEach(suspension -> statements.add(suspension.on()));
-        inTransaction(statements);
+        statements.addAll(inheritance.statements(connection));
+        Sql.inTransaction(connection, statements);
     }
 
     /** Undoes the pause of a cutover that was interrupted. */
     void resume(Notes notes) throws SQLException {
         if (column("subenabled::text").contains("false")) {
+            OwnerInheritance.takeAll(connection);
             List<String> statements = new ArrayList<>(List.of(alter("ENABLE")));
             notes.suspensions().forEach(suspension -> statements.add(suspension.off()));
-            inTransaction(statements);
+            Sql.inTransaction(connection, statements);
         }
     }
 
     void disable() throws SQLException {
         if (column("subenabled::text").contains("true")) {
-            inTransaction(List.of(alter("DISABLE")));
+            Sql.inTransaction(connection, List.of(alter("DISABLE")));
         }
     }
 
     /** Does not connect to the source. The subscription must be disabled. */
     void drop() throws SQLException {
         if (exists()) {
-            inTransaction(List.of(alter("SET (slot_name = NONE)"), "DROP SUBSCRIPTION " + name));
+            Sql.inTransaction(connection, List.of(alter("SET (slot_name = NONE)"), "DROP SUBSCRIPTION " + name));
         }
     }
 
@@ -142,12 +163,6 @@ final class Subscription implements AutoCloseable {
 
     private List<String> column(String expression) throws SQLException {
         return Sql.strings(connection, "SELECT " + expression + " FROM pg_subscription WHERE subname = ?", name);
-    }
-
-    private void inTransaction(List<String> statements) throws SQLException {
-        begin();
-        executeAll(statements);
-        commit();
     }
 
     /** The database's event triggers must not see these statements. */

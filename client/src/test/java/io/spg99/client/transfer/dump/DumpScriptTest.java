@@ -6,6 +6,7 @@ import static io.spg99.client.transfer.dump.Dumps.utf8;
 import static io.spg99.client.transfer.dump.Dumps.whole;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -99,6 +100,8 @@ class DumpScriptTest {
                 "SELECT 1; \\o secret",
                 "\\restrict a \\! secret",
                 "\\encoding LATIN1",
+                "\\echo a \\\\ SELECT secret;",
+                "\\set AUTOCOMMIT off",
                 "\\connect shop postgres secret",
                 "\\connect postgres://a:secret@db/shop",
                 "\\connect -reuse-previous=on \"dbname='a'\" \\! secret"
@@ -116,13 +119,43 @@ class DumpScriptTest {
         assertRefused("line 2: \\connect changes", () -> read(utf8("CREATE TABLE t ();\n\\connect b")));
     }
 
-    @Test
-    void aDumpCutOffAnywhereBeforeItsLastCommentIsTruncated() {
-        String dump = whole("SET a = 1;\nCOPY t FROM stdin;\n1\n\\.\n\nALTER TABLE t OWNER TO a;");
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "\\c shop",
+                "\\c shop;",
+                "\\c \"My shop\" app",
+                "\\c 'shop'",
+                "\\connect - app",
+                "\\c postgres\nCREATE USER app;\nCREATE DATABASE shop;\n\\c shop -- enter it",
+                "\\set ON_ERROR_STOP on",
+                "\\echo 'Loading\\n'",
+                "\\encoding utf-8",
+                "\\dt+"
+            })
+    void aPsqlCommandThatNeedsNoEffectIsPassedOver(String command) throws IOException {
+        assertEquals(
+                "CREATE TABLE t ()",
+                read(utf8(command + "\nCREATE TABLE t ();")).getLast());
+    }
 
+    /** Only the end of a statement can be the end of a file that somebody has edited. */
+    @Test
+    void aDumpCutOffAnywhereBeforeItsLastCommentIsRefusedOrReported() throws IOException {
+        String rows = "SET a = 1;\nCOPY t FROM stdin;\n1\n\\.";
+        String entry = "\n-- Name: t; Type: TABLE; Schema: public; Owner: a\nALTER TABLE t OWNER TO a;";
+        String dump = whole(rows + entry);
+        int afterRows = dump.indexOf(entry);
         for (int end = dump.indexOf("SET"); end < dump.indexOf("complete"); end++) {
             String cut = dump.substring(0, end);
-            assertRefused("truncated", () -> read(utf8(cut)));
+            boolean isWhole = end >= afterRows + entry.length() || (end >= afterRows && !cut.contains("Name: t"));
+            if (isWhole && !cut.endsWith("\n-") && !cut.strip().endsWith("database dump")) {
+                DumpScript script = new DumpScript(ScriptText.exact(utf8(cut)), List.of());
+                while (script.next().isPresent()) {}
+                assertTrue(script.lacksLastComment(), cut);
+            } else {
+                assertRefused("truncated", () -> read(utf8(cut)));
+            }
         }
     }
 

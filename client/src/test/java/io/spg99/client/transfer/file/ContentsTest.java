@@ -15,6 +15,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,10 @@ class ContentsTest {
             CREATE SCHEMA public                                                | LEAVE_OUT   |
             CREATE EXTENSION IF NOT EXISTS neon WITH SCHEMA public              | LEAVE_OUT   |
             ALTER TABLE ONLY s.t ALTER COLUMN a SET (pg_attver=26661968)        | LEAVE_OUT   |
+            SET default_with_oids = true                                        | LEAVE_OUT   |
+            CREATE OR REPLACE PROCEDURAL LANGUAGE plpgsql                       | LEAVE_OUT   |
+            CREATE TRUSTED LANGUAGE 'plpgsql' HANDLER plpgsql_call_handler      | LEAVE_OUT   |
+            CREATE EXTENSION plpgsql                                            | LEAVE_OUT   |
             ALTER EVENT TRIGGER e DISABLE                                       | LAST        |
             """)
     void aStatementHasItsTreatmentAndNamesItsRoles(String text, Treatment treatment, String roles) throws IOException {
@@ -101,6 +106,7 @@ class ContentsTest {
                 SET default_tablespace = quick;
                 CREATE UNLOGGED TABLE public.cache (key text COLLATE pg_catalog."sv_SE");
                 ALTER TABLE public.cache OWNER TO app;
+                CREATE USER boss WITH SUPERUSER PASSWORD 'secret';
                 GRANT ALL ON TABLE public.cache TO postgres;
                 CREATE SUBSCRIPTION feed CONNECTION 'password=secret' PUBLICATION p;
                 """, ALL);
@@ -113,6 +119,7 @@ class ContentsTest {
                 "tablespaces: quick, slow.",
                 "blocker (extension): These extensions do not work here: timescaledb.",
                 "blocker (object): Only a superuser can create these objects: function public.fast.",
+                "blocker (role): The file gives SUPERUSER to these roles, and no role can have that: boss.",
                 "locale: sv_SE.",
                 "ordinary tables: public.cache.",
                 "arrive without them: app.",
@@ -138,6 +145,41 @@ class ContentsTest {
         assertFalse(findings.contains("blocker"), findings);
         assertTrue(findings.contains("These roles are created: outside."), findings);
         assertTrue(findings.contains("excluded names: typo."), findings);
+    }
+
+    @Test
+    void aSchemaThatTheFileUsesButDoesNotCreateIsNamed() throws IOException {
+        String findings = findings("""
+                CREATE EXTENSION IF NOT EXISTS "pgcrypto" WITH SCHEMA "extensions";
+                CREATE SCHEMA own;
+                CREATE TABLE own.note (id uuid DEFAULT extensions.gen_random_uuid(), author uuid DEFAULT "auth"."uid"(),
+                    file int REFERENCES storage.objects, "a.b(" text DEFAULT 'it.is(text)'); -- no.call()
+                CREATE VIEW own.ids AS SELECT n.id FROM own.note n WHERE n.id IN (NULL);
+                CREATE TRIGGER t AFTER INSERT ON realtime.messages EXECUTE FUNCTION own.f();
+                """, ALL);
+
+        assertTrue(findings.matches("(?s).*blocker \\(schema\\)[^\n]*: auth, realtime, storage\\..*"), findings);
+        assertTrue(findings.contains("created for the file's extensions: extensions."), findings);
+    }
+
+    @Test
+    void moneyOfAnUnknownLocaleIsRefused() throws IOException {
+        String dump =
+                "CREATE TABLE s.fee (\n    id int,\n    amount money\n);\nCOPY s.fee (id, amount) FROM stdin;\n1\t%s\n\\.\n";
+
+        assertFalse(findings(dump.formatted("-$1,234.50"), ALL).contains("money"));
+        for (String foreign : List.of("$ 12,50", "12,50 €", "￥1,250", "$1,250")) {
+            assertTrue(findings(dump.formatted(foreign), ALL).matches("(?s).*blocker[^\n]*s.fee.amount.*"), foreign);
+        }
+    }
+
+    @Test
+    void theOwnerGetsOnlyThePoliciesOfTheRoleThatHasOwnedTheTables() throws IOException {
+        Contents contents = Contents.read(script("""
+                CREATE TABLE s.t (); ALTER TABLE s.t OWNER TO app; GRANT SELECT ON s.t TO reader;
+                CREATE POLICY p ON s.t TO app, support USING (true);""", ALL), ALL);
+
+        assertEquals(Set.of("support"), contents.roles().ownerInheritance().withheld());
     }
 
     @Test

@@ -28,6 +28,22 @@ class NotesTest {
     }
 
     @Test
+    void givenNotesWithABaseline_thenTheirTextStaysTheSame() {
+        String golden = GOLDEN.replace("version 1", "version 2") + """
+
+                pg_dump 17
+                part role+a 0123456789abcdef
+                part the+settings\s
+                storage public.t 1.2.3""";
+        Notes notes = Notes.parse(GOLDEN)
+                .with(new Baseline(
+                        17, Map.of("role a", "0123456789abcdef", "the settings", ""), Map.of("public.t", "1.2.3")));
+
+        assertEquals(golden, notes.text());
+        assertEquals(notes, Notes.parse(golden));
+    }
+
+    @Test
     void givenAnotherComment_thenItIsRefused() {
         assertThrows(TransferFailure.class, () -> Notes.parse(""));
         assertThrows(TransferFailure.class, () -> Notes.parse(GOLDEN + "\nunknown kind"));

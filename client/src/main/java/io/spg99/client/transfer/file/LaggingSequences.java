@@ -1,0 +1,42 @@
+package io.spg99.client.transfer.file;
+
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Names the sequences whose next value a row already has. The exports of some tools do not set their sequences. */
+final class LaggingSequences {
+
+    /** Returns, for each column that takes its values from a sequence, a query for the statement that corrects it. */
+    private static final String QUERIES = """
+            SELECT format('SELECT format(''SELECT setval(%%L, %%s);'', %1$L, top) FROM %1$s, (SELECT max(%2$I) FROM %3$s) t (top)'
+                    ' WHERE top >= last_value::numeric + is_called::int', seqrelid::regclass, attname, attrelid::regclass)
+            FROM (SELECT refobjid, adrelid, adnum::int FROM pg_attrdef a JOIN pg_depend ON objid = a.oid
+                    WHERE classid = 'pg_attrdef'::regclass AND refclassid = 'pg_class'::regclass
+                        AND starts_with(pg_get_expr(adbin, adrelid), 'nextval(')
+                UNION SELECT objid, refobjid, refobjsubid FROM pg_depend
+                    WHERE classid = 'pg_class'::regclass AND refclassid = classid AND deptype = 'i') uses (sequence, rel, num)
+            JOIN pg_sequence ON seqrelid = sequence JOIN pg_attribute ON attrelid = rel AND attnum = num
+            JOIN pg_class c ON c.oid = rel
+            WHERE atttypid::regtype::text IN ('smallint', 'integer', 'bigint') AND seqincrement > 0 AND NOT seqcycle
+                AND relkind IN ('r', 'p') AND NOT relispartition AND NOT row_security_active(rel)
+                AND has_table_privilege(rel, 'SELECT') AND has_table_privilege(sequence, 'SELECT')
+            ORDER BY 1""";
+
+    private LaggingSequences() {}
+
+    static void report(Connection target, Progress progress) throws SQLException {
+        List<String> corrections = new ArrayList<>();
+        for (String query : Sql.strings(target, QUERIES)) {
+            corrections.addAll(Sql.strings(target, query));
+        }
+        if (!corrections.isEmpty()) {
+            progress.say("warning (sequence): The file leaves sequences behind the rows of their tables, so a new row"
+                    + " would get a value that exists. These statements correct that:");
+            corrections.forEach(progress::say);
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package io.spg99.client.transfer.follow;
+
+import io.spg99.client.transfer.Background;
+import io.spg99.client.transfer.Checksum;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.Sql;
+import io.spg99.client.transfer.Table;
+import io.spg99.client.transfer.Target;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the contents of tables while the source is being written. It takes no lock that a writer waits for.
+ *
+ * <p>The target's snapshot is a moment older than the source's, so a few rows differ for good reason. The source
+ * recognizes the rows that it has written in that moment by their xmin, and the target those that it then replaces by
+ * their xmax. The rows are spread over many buckets by their hash, and a bucket with such a row is not compared. A
+ * wrong value changes two buckets, so it hides only if both have such a row.
+ */
+final class LiveComparison {
+
+    /** A subtransaction's ID is above its parent's, so the oldest transaction that has ended is a lower bound. */
+    private static final String OLDEST_ENDED = """
+            SELECT least(txid_snapshot_xmax(earlier), (SELECT min(id) FROM txid_snapshot_xip(earlier) id
+                WHERE txid_visible_in_snapshot(id, txid_current_snapshot())))
+            FROM CAST(? AS txid_snapshot) earlier""";
+
+    private static final String NEXT_TRANSACTION = "SELECT txid_snapshot_xmax(txid_current_snapshot())";
+    private static final long LOW_32_BITS = 0xFFFFFFFFL;
+
+    /** A snapshot, in which a row is recent if this system column has an ID from {@code first} to {@code last}. */
+    private record Side(Connection snapshot, String column, long first, long last) {}
+
+    private record Bucket(int number, long sum, boolean recent) {}
+
+    private record Buckets(Map<Integer, Long> sums, Set<Integer> recent) {}
+
+    private final Link link;
+    private final Target target;
+    private final Connection here;
+
+    /** @param here a session of the target in auto-commit mode */
+    LiveComparison(Link link, Target target, Connection here) {
+        this.link = link;
+        this.target = target;
+        this.here = here;
+    }
+
+    /** Returns the names of the tables that differ. A TRUNCATE can disturb one comparison, so it is repeated. */
+    List<String> differences(List<Table> tables, Progress progress) throws SQLException {
+        List<String> suspects = compare(tables, progress);
+        return suspects.isEmpty()
+                ? suspects
+                : compare(
+                        tables.stream()
+                                .filter(table -> suspects.contains(table.root()))
+                                .toList(),
+                        progress);
+    }
+
+    private List<String> compare(List<Table> tables, Progress progress) throws SQLException {
+        Checksum method = Checksum.forSource(link.source());
+        try (Connection copy = target.connect();
+                Connection source = link.endpoint().connect()) {
+            String earlier = Sql.text(link.source(), "SELECT txid_current_snapshot()::text");
+            link.catchUp(Deadline.never());
+            begin(copy);
+            long firstApplied = Sql.number(copy, "SELECT txid_snapshot_xmin(txid_current_snapshot())");
+            begin(source);
+            Side there = new Side(
+                    source, "xmin", Sql.number(source, OLDEST_ENDED, earlier), Sql.number(source, NEXT_TRANSACTION));
+            link.catchUp(Deadline.never());
+            return compare(
+                    tables,
+                    method,
+                    there,
+                    new Side(copy, "xmax", firstApplied, Sql.number(here, NEXT_TRANSACTION)),
+                    progress);
+        }
+    }
+
+    private static void begin(Connection connection) throws SQLException {
+        connection.setAutoCommit(false);
+        Sql.execute(
+                connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY; SET LOCAL work_mem = '32MB'");
+    }
+
+    private static List<String> compare(List<Table> tables, Checksum method, Side source, Side copy, Progress progress)
+            throws SQLException {
+        List<String> different = new ArrayList<>();
+        AtomicLong done = new AtomicLong();
+        Map<String, List<Table>> roots =
+                tables.stream().collect(Collectors.groupingBy(Table::root, TreeMap::new, Collectors.toList()));
+        progress.step(
+                        "Comparing the contents",
+                        tables.stream().mapToLong(Table::bytes).sum(),
+                        done::get)
+                .during(() -> {
+                    for (List<Table> parts : roots.values()) {
+                        try (Background<Buckets> actual =
+                                new Background<>("cannot read the new database", () -> read(copy, parts, method))) {
+                            if (!areEqual(read(source, parts, method), actual.join())) {
+                                different.add(parts.getFirst().root());
+                            }
+                        }
+                        done.addAndGet(parts.stream().mapToLong(Table::bytes).sum());
+                    }
+                });
+        return different;
+    }
+
+    private static Buckets read(Side side, List<Table> parts, Checksum method) throws SQLException {
+        Buckets buckets = new Buckets(new HashMap<>(), new HashSet<>());
+        for (Table table : parts) {
+            String query = String.format(
+                    Locale.ROOT,
+                    """
+            SELECT hash & 65535, sum(hash >> 16), bool_or(recent)
+            FROM (SELECT %s AS hash, age(%s) BETWEEN age('%d'::xid) AND age('%d'::xid) AS recent FROM ONLY %s OFFSET 0) t
+            GROUP BY 1""",
+                    method.ofRow(side.snapshot(), table.name()),
+                    side.column(),
+                    side.last() & LOW_32_BITS,
+                    side.first() & LOW_32_BITS,
+                    table.name());
+            for (Bucket bucket : table.query(
+                    side.snapshot(),
+                    query,
+                    row -> new Bucket(row.getInt(1), row.getBigDecimal(2).longValue(), row.getBoolean(3)))) {
+                buckets.sums().merge(bucket.number(), bucket.sum(), Long::sum);
+                if (bucket.recent()) {
+                    buckets.recent().add(bucket.number());
+                }
+            }
+        }
+        return buckets;
+    }
+
+    private static boolean areEqual(Buckets expected, Buckets actual) {
+        for (Buckets side : List.of(expected, actual)) {
+            side.sums().keySet().removeAll(expected.recent());
+            side.sums().keySet().removeAll(actual.recent());
+        }
+        return expected.sums().equals(actual.sums());
+    }
+}

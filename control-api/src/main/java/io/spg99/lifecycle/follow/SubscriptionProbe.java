@@ -1,0 +1,95 @@
+package io.spg99.lifecycle.follow;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.netty.util.NetUtil;
+import io.spg99.gateway.login.ApiMark;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.sql.SqlEgress;
+import io.spg99.lifecycle.sql.SqlLogin;
+import io.spg99.lifecycle.sql.SqlOutcome;
+import io.spg99.lifecycle.sql.SqlRequest;
+import io.spg99.lifecycle.sql.SqlRunner;
+import io.spg99.lifecycle.sql.SqlStatement;
+import io.spg99.lifecycle.sql.SqlWork;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Reads the state of an import's subscription through the Gateway, as the import's own commands do. */
+public final class SubscriptionProbe {
+
+    private static final SqlWork STATE = SqlWork.single(new SqlStatement("""
+            SELECT coalesce(max(pid) FILTER (WHERE received_lsn IS NOT NULL), 0), coalesce(sum(apply_error_count), 0)
+            FROM pg_catalog.pg_subscription s LEFT JOIN pg_catalog.pg_stat_subscription w ON w.subid = s.oid
+                LEFT JOIN pg_catalog.pg_stat_subscription_stats e ON e.subid = s.oid
+            WHERE subenabled HAVING count(*) > 0""", List.of(), 0, true), true, true);
+
+    private final Catalog catalog;
+    private final SqlRunner runner;
+    private final ApiMark mark;
+
+    public SubscriptionProbe(Catalog catalog, SqlRunner runner, ApiMark mark) {
+        this.catalog = catalog;
+        this.runner = runner;
+        this.mark = mark;
+    }
+
+    /** It wakes no database, and ends within the time limit of SQL over HTTP. */
+    CompletionStage<Reading> read(DatabaseRow database) {
+        if (!database.state().equals(Lifecycle.READY.word())) {
+            return CompletableFuture.completedStage(Reading.Other.STOPPED);
+        }
+        return login(database.spec())
+                .thenCompose(login -> runner.run(
+                        login.user(),
+                        0,
+                        () -> CompletableFuture.completedStage(
+                                new SqlRequest(login, STATE, new SqlEgress(Optional.of(mark), Meter.NONE))),
+                        new CompletableFuture<>()))
+                .thenApply(SubscriptionProbe::reading)
+                .exceptionally(failure -> Reading.Other.UNKNOWN);
+    }
+
+    /** The platform's own look counts as coming from an address that the database allows. */
+    private CompletionStage<SqlLogin> login(DatabaseSpec database) {
+        return catalog.tenants()
+                .credentials(database.tenantId())
+                .thenCombine(catalog.allowedAddresses().of(database.databaseId()), (owner, ranges) -> {
+                    SqlLogin login = new SqlLogin(
+                            owner.orElseThrow().pgUser(),
+                            owner.orElseThrow().password(),
+                            database.name(),
+                            Map.of("application_name", "spg99-import-" + database.databaseId()));
+                    return ranges.stream()
+                            .map(range -> NetUtil.createInetAddressFromIpAddressString(range.split("/", 2)[0]))
+                            .findFirst()
+                            .map(address -> login.with(mark.clientOption(address), ""))
+                            .orElse(login);
+                });
+    }
+
+    private static Reading reading(SqlOutcome outcome) {
+        if (!(outcome instanceof SqlOutcome.Answered answer)) {
+            return Reading.Other.UNKNOWN;
+        }
+        try {
+            JsonNode row = Json.MAPPER
+                    .readTree(answer.json().utf8String())
+                    .path("rows")
+                    .path(0);
+            return row.isMissingNode()
+                    ? Reading.Other.DISABLED
+                    : new Reading.Enabled(row.path(0).asLong(), row.path(1).asLong());
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("an answer of SQL over HTTP is no JSON", e);
+        }
+    }
+}

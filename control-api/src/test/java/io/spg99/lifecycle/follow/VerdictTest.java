@@ -1,0 +1,53 @@
+package io.spg99.lifecycle.follow;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class VerdictTest {
+
+    private static final Reading WORKING = new Reading.Enabled(7, 0);
+    private static final Reading NO_WORKER = new Reading.Enabled(0, 0);
+
+    private static Optional<String> error(Optional<String> shown, List<Reading> readings) {
+        Verdict verdict = Verdict.NONE;
+        for (Reading reading : readings) {
+            verdict = verdict.next(reading);
+        }
+        return verdict.error(shown, "acme/shop");
+    }
+
+    private static String error(List<Reading> readings) {
+        return error(Optional.empty(), readings).orElse("");
+    }
+
+    @Test
+    void aShortInterruptionIsNoError() {
+        assertEquals("", error(List.of(WORKING, WORKING, NO_WORKER, Reading.Other.STOPPED, new Reading.Enabled(8, 0))));
+        assertEquals("", error(Collections.nCopies(100, Reading.Other.UNKNOWN)));
+    }
+
+    @Test
+    void eachLastingCauseHasItsAdvice() {
+        List<Reading> failing =
+                List.of(new Reading.Enabled(0, 1), new Reading.Enabled(9, 2), new Reading.Enabled(0, 3));
+
+        assertTrue(error(failing).contains("does not help, so run 'spg99 db cutover acme/shop --abort'"));
+        assertTrue(error(List.of(WORKING, new Reading.Enabled(0, 1), new Reading.Enabled(0, 1)))
+                .contains("refuses the login"));
+        assertTrue(error(Collections.nCopies(15, Reading.Other.STOPPED)).contains("'spg99 db start acme/shop'"));
+        assertTrue(error(Collections.nCopies(15, Reading.Other.DISABLED)).contains("--follow' enables it"));
+    }
+
+    @Test
+    void anErrorStaysUntilOneWorkerHasLastedForTwoReadings() {
+        Optional<String> shown = Optional.of("earlier");
+
+        assertEquals(shown, error(shown, List.of(WORKING)));
+        assertEquals(Optional.empty(), error(shown, List.of(NO_WORKER, NO_WORKER, NO_WORKER, WORKING, WORKING)));
+    }
+}

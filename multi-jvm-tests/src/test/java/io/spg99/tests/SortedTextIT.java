@@ -78,11 +78,11 @@ class SortedTextIT {
         String file = directory.resolve("sorted.dump").toString();
         String copy = cli.name("sorted_import");
         cli.run(programs, "db", "export", cli.name("sorted"), file).good();
-        Cli.Outcome checked = cli.run(programs, "db", "import", copy, "--from", file, "--check")
+        Cli.Outcome checked = cli.run(programs, "db", "import", copy, "--from", file, "--locale", "C", "--check")
                 .good();
         assertTrue(checked.out().contains("import with --locale en-US"), checked::toString);
-        Cli.Outcome imported = cli.run(programs, "db", "import", copy, "--from", file, "--locale", "en-US")
-                .good();
+        Cli.Outcome imported =
+                cli.run(programs, "db", "import", copy, "--from", file).good();
         assertFalse(imported.err().contains("sorts text"), imported::toString);
         assertSorted("sorted_import", "word");
         cli.run("db", "diff", copy, "--against", "sorted", "--exit-code").good();

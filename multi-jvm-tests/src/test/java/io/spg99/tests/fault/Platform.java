@@ -14,7 +14,9 @@ import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -313,9 +316,19 @@ final class Platform implements AutoCloseable {
         return segments;
     }
 
-    /** The log of {@code dev}, or of a Safekeeper. */
+    /** The log of {@code dev} with the files of earlier days, so that a position in it stays valid at midnight. */
     String log() throws IOException {
-        return Files.readString(data.resolve("logs").resolve("spg99.log"));
+        StringBuilder text = new StringBuilder();
+        try (Stream<Path> files = Files.list(data.resolve("logs"))) {
+            for (Path file : files.filter(file -> file.toString().endsWith(".log.gz"))
+                    .sorted()
+                    .toList()) {
+                try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
+                    text.append(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+                }
+            }
+        }
+        return text + Files.readString(data.resolve("logs").resolve("spg99.log"));
     }
 
     String log(String id) throws IOException {

@@ -11,6 +11,8 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 
@@ -30,6 +32,16 @@ public final class WriterAgent {
                 .resolve("run")
                 .resolve(databaseId)
                 .resolve(String.valueOf(generation)));
+    }
+
+    /** Returns the agent of a database's server, or nothing if the database has no server or several. */
+    public static Optional<WriterAgent> ofOnlyServer(Path data, String databaseId) {
+        List<Path> directories = PostgresProcesses.ofDatabase(data, databaseId).stream()
+                .map(PostgresProcesses::workingDirectory)
+                .filter(Path::isAbsolute)
+                .distinct()
+                .toList();
+        return directories.size() == 1 ? Optional.of(new WriterAgent(directories.getFirst())) : Optional.empty();
     }
 
     /** Of the demo database, which is awake. */

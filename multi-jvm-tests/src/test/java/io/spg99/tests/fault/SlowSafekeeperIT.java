@@ -215,12 +215,15 @@ class SlowSafekeeperIT {
             try (PreparedStatement insert = client.prepareStatement(INSERT)) {
                 FutureTask<Integer> commit = new FutureTask<>(insert::executeUpdate);
                 Thread.ofPlatform().daemon().start(commit);
-                Awaitility.await("the commit waits")
-                        .during(Duration.ofSeconds(1))
-                        .atMost(Limits.HANG)
-                        .until(() -> !commit.isDone() && database.agent().number(TestDatabase.WAITING) == 1);
-                for (String id : List.of("sk2", "sk3")) {
-                    link(id).heal();
+                try {
+                    Awaitility.await("the commit waits")
+                            .during(Duration.ofSeconds(1))
+                            .atMost(Limits.HANG)
+                            .until(() -> !commit.isDone() && database.agent().number(TestDatabase.WAITING) == 1);
+                } finally {
+                    // The statement cannot be closed while its commit waits.
+                    link("sk2").heal();
+                    link("sk3").heal();
                 }
                 assertEquals(1, commit.get(Limits.HANG_SECONDS, TimeUnit.SECONDS), "acknowledged when they are back");
             }

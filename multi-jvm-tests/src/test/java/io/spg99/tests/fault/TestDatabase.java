@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
 
@@ -94,8 +95,13 @@ record TestDatabase(
         return PostgresProcesses.postmaster(platform.data(), id);
     }
 
+    /**
+     * Asks the API for the generation only if several run. Tests use the agent while the Safekeepers have no quorum, and
+     * the API then may not answer, because it records the use of a key in the system database.
+     */
     WriterAgent agent() throws IOException {
-        return WriterAgent.of(platform.data(), id, generation());
+        Optional<WriterAgent> only = WriterAgent.ofOnlyServer(platform.data(), id);
+        return only.isPresent() ? only.get() : WriterAgent.of(platform.data(), id, generation());
     }
 
     /** Waits until three Safekeepers have what the writer had written a moment ago. */

@@ -80,7 +80,7 @@ class ArchitectureTest {
                     "postgres-runtime pg-wire"),
             new MavenModule(
                     "lifecycle-actors",
-                    "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics",
+                    "lifecycle lifecycle.database.. lifecycle.model lifecycle.autoscale lifecycle.metrics lifecycle.preflight",
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "control-api",

@@ -1,0 +1,73 @@
+package io.spg99.lifecycle.preflight;
+
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Something that is true of a database, of a request or of the platform, and that can forbid an action or be lost. */
+public sealed interface Fact {
+
+    /** The facts that need no details. */
+    enum Plain implements Fact {
+        DELETING,
+        CREATING,
+        BEING_REPLACED,
+        /** The moment is from before the branch got the script that its parent requires. */
+        BEFORE_MASK,
+        /** The request names a script or {@code schema_only}. */
+        PREPARATION_ASKED,
+        /** The database's own history has rows that no script has masked. */
+        UNMASKED_HISTORY,
+        /** The moment is not the present. */
+        EARLIER_MOMENT,
+        KEEPS_PASSWORDS,
+        KEY_CANNOT_CREATE,
+        KEY_CANNOT_DELETE,
+        /** The source is not the database whose branches the branch key manages. */
+        FOREIGN_SOURCE,
+        NO_PAGESERVER
+    }
+
+    /** The caller is a branch key of this parent. */
+    record BranchKey(String parent) implements Fact {}
+
+    /** The result belongs to a branch key, whose holder can read it. */
+    record KeysBranch(String name) implements Fact {}
+
+    /** This source requires a script for the branches of branch keys. */
+    record RequiredScript(String source) implements Fact {}
+
+    record UnfinishedImport(String database) implements Fact {}
+
+    /** The history has as many restores as it may have. */
+    record FullHistory(int restores) implements Fact {}
+
+    /** The plan allows no further database. */
+    record FullPlan(String reason) implements Fact {}
+
+    /** @param holder the kind of node, such as "compute node" */
+    record MissingBuild(String build, String holder, Set<String> others) implements Fact {}
+
+    /** The database's own group has fewer than two Safekeepers. */
+    record GroupDown(SafekeeperGroup group) implements Fact {}
+
+    /** The database is not in the group that the request wants it to leave. */
+    record OtherGroup(SafekeeperGroup group) implements Fact {}
+
+    record BucketAway(String reason) implements Fact {}
+
+    record Slot(String name) implements Fact {}
+
+    /** The subscription has a connection to its source. */
+    record Subscription(String name) implements Fact {}
+
+    /** The role can log in now, and cannot on the new timeline. */
+    record MissingLogin(String role) implements Fact {}
+
+    /** Returns the facts for the slots and subscriptions with these names. */
+    static Stream<Fact> ofReplication(List<String> slots, List<String> subscriptions) {
+        return Stream.concat(
+                slots.stream().map(Slot::new), subscriptions.stream().map(Subscription::new));
+    }
+}

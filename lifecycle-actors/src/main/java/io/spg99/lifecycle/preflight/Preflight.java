@@ -1,0 +1,233 @@
+package io.spg99.lifecycle.preflight;
+
+import static io.spg99.lifecycle.preflight.Action.BRANCH;
+import static io.spg99.lifecycle.preflight.Action.BUILD_CHANGE;
+import static io.spg99.lifecycle.preflight.Action.DIFF;
+import static io.spg99.lifecycle.preflight.Action.MOVE;
+import static io.spg99.lifecycle.preflight.Action.RECOVERY;
+import static io.spg99.lifecycle.preflight.Action.RESET;
+import static io.spg99.lifecycle.preflight.Action.RESTORE;
+import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
+
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.preflight.Obstacle.Kind;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/**
+ * Says what forbids an action, and what the action would lose. It is a pure function. No single node knows all facts,
+ * so the API asks with those of the request and the catalog, and the Database actor with those of its state. Both ask
+ * before any writer ends.
+ */
+public final class Preflight {
+
+    /** An answer, an event and a message between nodes carry the losses. The last one counts those that are left out. */
+    private static final int MOST_LOSSES_OF_A_KIND = 20;
+
+    private final Action action;
+    private final List<Fact> facts;
+
+    private Preflight(Action action, List<Fact> facts) {
+        this.action = action;
+        this.facts = facts;
+    }
+
+    public static Verdict check(Action action, List<? extends Fact> facts) {
+        Preflight check = new Preflight(action, List.copyOf(facts));
+        return new Verdict(
+                facts.stream().flatMap(fact -> check.obstacle(fact).stream()).min(Comparator.comparing(Obstacle::kind)),
+                check.losses());
+    }
+
+    private Optional<Obstacle> obstacle(Fact fact) {
+        return switch (fact) {
+            case Fact.Plain plain -> plainObstacle(plain);
+            case Fact.BranchKey key -> branchKeyObstacle(key);
+            case Fact.KeysBranch branch -> keysBranchObstacle(branch);
+            // An earlier moment can have tables and columns that the script does not know.
+            case Fact.RequiredScript script ->
+                when(
+                        is(BRANCH, RESET) && has(Fact.Plain.EARLIER_MOMENT),
+                        Kind.FORBIDDEN,
+                        "\"" + script.source() + "\" requires a script, so the branch of a branch key can only"
+                                + " copy its present state: leave out field \"from.at\"");
+            // A branch of a partly filled database would look complete, and a restore would change what was counted.
+            case Fact.UnfinishedImport unfinished ->
+                when(
+                        !is(RECOVERY),
+                        Kind.CONFLICT,
+                        "the import into \"" + unfinished.database()
+                                + "\" is unfinished: complete it first, or run it again if it has failed");
+            case Fact.FullHistory full ->
+                when(
+                        action.replacesTimeline(),
+                        Kind.CONFLICT,
+                        "the database's history has " + full.restores() + " restores, which is the limit:"
+                                + " shorten its history_retention, or wait until some have left it");
+            case Fact.FullPlan full ->
+                when(
+                        is(TABLE_RESTORE, DIFF),
+                        Kind.LIMIT,
+                        "this needs room for a temporary branch, but " + full.reason());
+            case Fact.MissingBuild missing ->
+                when(
+                        true,
+                        Kind.CONFLICT,
+                        "no %s has the build %s, only %s; 'spg99 postgres add' adds one"
+                                .formatted(
+                                        missing.holder(),
+                                        missing.build(),
+                                        String.join(", ", new TreeSet<>(missing.others()))));
+            case Fact.GroupDown down -> when(is(MOVE), Kind.CONFLICT, groupDown(down.group()));
+            case Fact.OtherGroup other ->
+                when(
+                        is(MOVE, RECOVERY),
+                        Kind.CONFLICT,
+                        "the database has moved to Safekeeper group " + other.group() + " meanwhile");
+            case Fact.BucketAway away -> when(!is(RECOVERY), Kind.UNAVAILABLE, away.reason());
+            case Fact.Slot slot ->
+                when(is(MOVE), Kind.CONFLICT, SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));
+            case Fact.Subscription subscription ->
+                when(
+                        is(BUILD_CHANGE),
+                        Kind.CONFLICT,
+                        "a move would end the database's subscriptions (%s): drop them first"
+                                .formatted(String.join(", ", names(Fact.Subscription.class, Fact.Subscription::name))));
+            case Fact.MissingLogin login -> Optional.empty();
+        };
+    }
+
+    private Optional<Obstacle> plainObstacle(Fact.Plain fact) {
+        return switch (fact) {
+            case DELETING -> when(true, Kind.CONFLICT, "the database is being deleted");
+            case CREATING -> when(true, Kind.CONFLICT, "the database is still being created");
+            case BEING_REPLACED ->
+                when(
+                        action.replacesTimeline(),
+                        Kind.CONFLICT,
+                        "the database is being restored already: wait until that is over");
+            // These actions put the rows where the holder of the branch key can read them.
+            case BEFORE_MASK ->
+                when(
+                        is(RESTORE, TABLE_RESTORE),
+                        Kind.CONFLICT,
+                        "that moment is from before the branch was masked with the script that its parent requires:"
+                                + " choose a later one, or create a new branch at that moment");
+            case PREPARATION_ASKED ->
+                when(
+                        is(RESTORE),
+                        Kind.CONFLICT,
+                        "a restore to the database's own history cannot be prepared: create a branch instead");
+            case UNMASKED_HISTORY ->
+                when(
+                        is(RESET) && has(Fact.Plain.PREPARATION_ASKED),
+                        Kind.CONFLICT,
+                        "the database was created without \"prepare\" and \"schema_only\", so its history would"
+                                + " still have the unmasked rows: create a new branch instead");
+            // Otherwise a key that may not read data could copy it into a branch whose password it knows. That holds
+            // for the parent too, because the branch may be older or masked.
+            case KEY_CANNOT_CREATE ->
+                when(
+                        is(RESET),
+                        Kind.NEEDS_CREATE,
+                        "a reset gives access to the data of its source: use an API key with can_create_db");
+            case KEY_CANNOT_DELETE ->
+                when(
+                        is(BUILD_CHANGE),
+                        Kind.NEEDS_DELETE,
+                        "a move to another build empties unlogged tables: use an API key with can_delete");
+            case NO_PAGESERVER ->
+                when(is(MOVE, RECOVERY), Kind.UNAVAILABLE, "a move needs a Pageserver, and none is reachable");
+            case EARLIER_MOMENT, KEEPS_PASSWORDS, FOREIGN_SOURCE -> Optional.empty();
+        };
+    }
+
+    private Optional<Obstacle> branchKeyObstacle(Fact.BranchKey key) {
+        String cannot = "this API key only manages its own branches of \"" + key.parent() + "\", so it cannot ";
+        return is(DIFF)
+                ? when(has(Fact.Plain.EARLIER_MOMENT), Kind.SCOPE, cannot + "compare earlier moments")
+                : when(has(Fact.Plain.FOREIGN_SOURCE), Kind.SCOPE, cannot + "copy another database");
+    }
+
+    /** These rules bind every key, because the holder of the branch key can read the result. */
+    private Optional<Obstacle> keysBranchObstacle(Fact.KeysBranch branch) {
+        return when(
+                        is(RESET) && has(Fact.Plain.FOREIGN_SOURCE),
+                        Kind.CONFLICT,
+                        "\"" + branch.name() + "\" belongs to a branch key, so it can be reset"
+                                + " only from its parent: create another branch instead")
+                .or(() -> when(
+                        is(BRANCH, RESET) && has(Fact.Plain.KEEPS_PASSWORDS),
+                        Kind.FORBIDDEN,
+                        "the branch of a branch key cannot have its parent's passwords: set new ones in the branch"));
+    }
+
+    private static String groupDown(SafekeeperGroup group) {
+        return "a move needs two Safekeepers of group %s, which has the last commits: start them again%s"
+                .formatted(
+                        group, group.isFirst() ? "" : ", or run 'spg99 groups recover " + group + "' if they are lost");
+    }
+
+    private List<Loss> losses() {
+        List<Loss> losses = new ArrayList<>();
+        if (is(RESTORE, RESET, BUILD_CHANGE, RECOVERY)) {
+            add(
+                    losses,
+                    "slot",
+                    names(Fact.Slot.class, Fact.Slot::name),
+                    "The replication slot %s is dropped with its unread changes, so its consumer needs a new copy of the data.");
+        }
+        if (is(RESTORE, RESET, RECOVERY)) {
+            add(
+                    losses,
+                    "subscription",
+                    names(Fact.Subscription.class, Fact.Subscription::name),
+                    "The subscription %s no longer follows its source, where its slot stays until you drop it.");
+        }
+        if (is(RESTORE, RESET)) {
+            add(
+                    losses,
+                    "login",
+                    names(Fact.MissingLogin.class, Fact.MissingLogin::role),
+                    "The role %s can no longer log in, because it is missing or has no valid password.");
+        }
+        return losses;
+    }
+
+    private static void add(List<Loss> losses, String kind, List<String> names, String sentence) {
+        int listed = Math.min(names.size(), MOST_LOSSES_OF_A_KIND);
+        for (int i = 0; i < listed; i++) {
+            boolean countsRest = i == listed - 1 && names.size() > listed;
+            String rest = countsRest ? " The same holds for " + (names.size() - listed) + " more." : "";
+            losses.add(new Loss(kind, names.get(i), sentence.formatted(names.get(i)) + rest));
+        }
+    }
+
+    private <T extends Fact> List<String> names(Class<T> kind, Function<T, String> name) {
+        return facts.stream()
+                .filter(kind::isInstance)
+                .map(kind::cast)
+                .map(name)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private boolean is(Action... actions) {
+        return List.of(actions).contains(action);
+    }
+
+    private boolean has(Fact.Plain fact) {
+        return facts.contains(fact);
+    }
+
+    private static Optional<Obstacle> when(boolean applies, Kind kind, String message) {
+        return applies ? Optional.of(new Obstacle(kind, message)) : Optional.empty();
+    }
+}

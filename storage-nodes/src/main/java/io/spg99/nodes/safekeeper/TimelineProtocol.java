@@ -343,6 +343,9 @@ public final class TimelineProtocol implements WalReceiver.Listener {
 
     private void closeLog() {
         world.served().remove(timeline);
+        if (served != null) {
+            served.withdraw();
+        }
         served = null;
         TimelineLog open = log;
         log = null;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A timeline as the WAL server sees it: what may be read, and a bell that rings when that has changed. For any thread. */
+/** A timeline as the WAL server sees it: what may be read, and who is told when that changes. Thread-safe. */
 public final class ServedTimeline {
 
     private final TimelineLog log;
@@ -27,6 +27,7 @@ public final class ServedTimeline {
 
     private volatile boolean attached;
     private volatile boolean followed;
+    private volatile boolean withdrawn;
 
     public ServedTimeline(TimelineLog log) {
         this.log = log;
@@ -51,6 +52,15 @@ public final class ServedTimeline {
     /** True if its writer is followed, and what the quorum was last said to have is here too. */
     public boolean isAbreast() {
         return followed && !log.view().flushed().isBefore(quorum);
+    }
+
+    /** Tells the open streams that the timeline's files may disappear. */
+    public void withdraw() {
+        withdrawn = true;
+    }
+
+    boolean isWithdrawn() {
+        return withdrawn;
     }
 
     public void quorum(Lsn position) {

@@ -34,6 +34,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * One client's replication session.
@@ -351,11 +352,13 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             }
             context.flush();
         } catch (IOException e) {
-            LOG.warn(
-                    "timeline={} cannot read WAL at {}: {}",
-                    served.base().timeline(),
-                    current.position(),
-                    e.toString());
+            // The reader of a timeline that was deleted meanwhile continues with the archive.
+            LOG.atLevel(served.isWithdrawn() ? Level.INFO : Level.WARN)
+                    .log(
+                            "timeline={} cannot read WAL at {}: {}",
+                            served.base().timeline(),
+                            current.position(),
+                            e.toString());
             fatal(context, "58030", "cannot read WAL at " + current.position());
         }
     }

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.WalServer;
 import io.spg99.nodes.safekeeper.serve.WalTimelines;
@@ -43,6 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Who may read how much (W4), and what a server does with nonsense. */
 class WalServerTest {
@@ -52,6 +57,7 @@ class WalServerTest {
     @TempDir
     Path directory;
 
+    private final CrashingDisk disk = new CrashingDisk(new Random(1));
     private TestCa pki;
     private FakeWal wal;
     private ServedTimeline served;
@@ -61,7 +67,7 @@ class WalServerTest {
     void serve() throws Exception {
         pki = new TestCa(directory);
         wal = FakeWal.begin().branch(2).records(new Random(5), 2000);
-        TimelineLog log = TimelineLog.create(new CrashingDisk(new Random(1)), wal.base());
+        TimelineLog log = TimelineLog.create(disk, wal.base());
         log.promise(2, OWNER, false);
         log.establish(
                 2, OWNER, wal.base().history(), wal.base().end(), wal.base().start());
@@ -122,6 +128,27 @@ class WalServerTest {
         byte[] bytes = fetch(pki.issue(TlsIdentity.SAFEKEEPER), wal.base().timeline(), wal.start(), wal.end());
 
         assertArrayEquals(wal.bytes(), bytes);
+    }
+
+    @Test
+    void givenWalThatIsGone_whenItIsRead_thenOnlyATimelineThatIsStillServedWarns() throws Exception {
+        TlsIdentity peer = pki.issue(TlsIdentity.SAFEKEEPER);
+        Logger logger = (Logger) LoggerFactory.getLogger(WalServer.class.getPackageName());
+        ListAppender<ILoggingEvent> seen = new ListAppender<>();
+        seen.start();
+        logger.addAppender(seen);
+        disk.removeBefore(Long.MAX_VALUE);
+        try {
+            assertThrows(IOException.class, () -> fetch(peer, wal.base().timeline(), wal.start(), wal.end()));
+            assertTrue(seen.list.removeIf(event -> event.getLevel().equals(Level.WARN)));
+
+            served.withdraw();
+
+            assertThrows(IOException.class, () -> fetch(peer, wal.base().timeline(), wal.start(), wal.end()));
+            assertFalse(seen.list.removeIf(event -> event.getLevel().equals(Level.WARN)));
+        } finally {
+            logger.detachAppender(seen);
+        }
     }
 
     /** Whether a new connection is let in. It resumes the identity's earlier TLS session if it can. */

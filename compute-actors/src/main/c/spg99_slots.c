@@ -8,6 +8,7 @@
  *    plugin.c     wraps the output plugins, so that decoding stops at the quorum position
  *    commands.c   checks the commands of the replication protocol
  *    functions.c  checks the SQL functions that change slots
+ *    view.c       shows the platform's slots as active
  *    checks.c     the refusals that commands and functions share
  *    waits.c      lets a session wait for the quorum and for the agent
  *    agent.c      the SQL functions with which the agent stores and restores slots
@@ -73,6 +74,7 @@ _PG_init(void)
     if (shared == MAP_FAILED)
         fail("cannot allocate shared memory");
     check_functions();
+    show_platform_slots_as_active();
     next_authentication = ClientAuthentication_hook;
     ClientAuthentication_hook = slots_authentication;
 }

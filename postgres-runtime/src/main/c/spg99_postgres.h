@@ -79,7 +79,9 @@ typedef struct
 typedef struct FunctionCallInfoBaseData
 {
     FmgrInfo *flinfo;
-    char skipped[20];
+    char skipped_1[8];
+    struct Node *resultinfo;
+    char skipped_2[4];
     bool isnull;
     NullableDatum args[];
 } FunctionCallInfoBaseData;
@@ -199,6 +201,7 @@ ENUM_TYPE(BackendType);
 
 extern BackendType MyBackendType;
 extern int PostmasterPid;
+extern int MyProcPid;
 extern volatile int InterruptPending;
 extern void ProcessInterrupts(void);
 extern void pg_usleep(long microseconds);
@@ -316,7 +319,7 @@ ENUM_TYPE(CmdType);
 #define CMD_UPDATE 2
 #define CMD_DELETE 4
 
-typedef struct
+typedef struct Node
 {
     NodeTag type;
 } Node;
@@ -1800,6 +1803,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_LASTVAL 2559
 #define F_PG_CREATE_PHYSICAL_REPLICATION_SLOT 3779
 #define F_PG_DROP_REPLICATION_SLOT 3780
+#define F_PG_GET_REPLICATION_SLOTS 3781
 #define F_PG_LOGICAL_SLOT_GET_CHANGES 3782
 #define F_PG_LOGICAL_SLOT_GET_BINARY_CHANGES 3783
 #define F_PG_CREATE_LOGICAL_REPLICATION_SLOT 3786
@@ -1899,6 +1903,29 @@ extern HeapTuple heap_modify_tuple_by_cols(HeapTuple tuple, TupleDesc descriptor
                                            const Datum *values, const bool *nulls);
 extern void CatalogTupleUpdate(Relation catalog, ItemPointerData *old, HeapTuple tuple);
 extern void heap_deform_tuple(HeapTuple tuple, TupleDesc descriptor, Datum *values, bool *nulls);
+
+/*** executor/tuptable.h, funcapi.h, nodes/execnodes.h, utils/tuplestore.h ***/
+
+typedef struct Tuplestorestate Tuplestorestate;
+typedef struct TupleTableSlot TupleTableSlot;
+typedef struct TupleTableSlotOps TupleTableSlotOps;
+
+typedef struct
+{
+    char skipped[40];
+    Tuplestorestate *setResult;
+    TupleDesc setDesc;
+} ReturnSetInfo;
+
+extern const TupleTableSlotOps TTSOpsMinimalTuple;
+
+extern void InitMaterializedSRF(FunctionCallInfo call, uint32_t flags);
+extern TupleTableSlot *MakeSingleTupleTableSlot(TupleDesc descriptor, const TupleTableSlotOps *operations);
+extern void ExecDropSingleTupleTableSlot(TupleTableSlot *row);
+extern HeapTuple ExecFetchSlotHeapTuple(TupleTableSlot *row, bool materialize, bool *should_free);
+extern bool tuplestore_gettupleslot(Tuplestorestate *rows, bool forward, bool copy, TupleTableSlot *row);
+extern void tuplestore_puttuple(Tuplestorestate *rows, HeapTuple tuple);
+extern void tuplestore_end(Tuplestorestate *rows);
 
 /*** access/skey.h, access/stratnum.h, catalog/pg_db_role_setting.h ***/
 

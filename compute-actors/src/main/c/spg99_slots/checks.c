@@ -41,10 +41,16 @@ is_of_safekeeper(const char *name)
     return strncmp(name, "sk", 2) == 0 && name[2] >= '1' && name[2] <= '3' && (name[3] == '\0' || name[3] == '_');
 }
 
+bool
+is_platform_slot(const char *name)
+{
+    return strncmp(name, PLATFORM, strlen(PLATFORM)) == 0 || is_of_safekeeper(name);
+}
+
 void
 check_slot_name(const char *name)
 {
-    if (strncmp(name, PLATFORM, strlen(PLATFORM)) == 0 || is_of_safekeeper(name))
+    if (is_platform_slot(name))
         refuse("use this slot name",
                "The names sk1, sk2 and sk3 are the platform's, and so are the prefixes sk1_, sk2_, sk3_ and " PLATFORM ".");
 }

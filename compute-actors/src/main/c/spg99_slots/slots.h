@@ -31,6 +31,7 @@ void fail(const char *reason);
 
 void refuse(const char *what, const char *hint);
 void refuse_physical(void);
+bool is_platform_slot(const char *name);
 void check_slot_name(const char *name);
 void check_plugin(const char *name);
 
@@ -65,5 +66,9 @@ bool is_streaming(void);
 /*** functions.c ***/
 
 void check_functions(void);
+
+/*** view.c ***/
+
+void show_platform_slots_as_active(void);
 
 #endif

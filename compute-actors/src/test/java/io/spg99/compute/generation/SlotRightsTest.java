@@ -86,6 +86,20 @@ class SlotRightsTest {
         }
     }
 
+    @Test
+    void givenAForgottenSlot_whenTheOwnerDropsAllInactiveSlots_thenThePlatformsSlotsStay() throws Exception {
+        try (Connection owner = database.connect(writer)) {
+            for (String unused : List.of("NOT active", "active_pid IS NULL", "inactive_since IS NOT NULL")) {
+                run(owner, "SELECT pg_create_logical_replication_slot('forgotten', 'pgoutput')");
+
+                run(owner, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE " + unused);
+
+                assertEquals("spg99_keeper spg99_quorum", ask(owner, SLOTS), unused);
+            }
+            assertEquals("f", ask(owner, "SELECT bool_or(pg_terminate_backend(active_pid)) FROM pg_replication_slots"));
+        }
+    }
+
     /** The agent's ANALYZE has the identities of autovacuum: the superuser's login, and the owner as current user. */
     @Test
     void givenAnExpressionThatDropsTheKeeper_whenThePlatformAnalyzes_thenItIsRefused() throws Exception {

@@ -110,6 +110,8 @@ static Head told;
  */
 static bool touched = true;
 static bool customs_left_out;
+/* A function that creates a replication slot has run since the last report. */
+static bool slot_created;
 /* From then on the session's settings are hidden: nothing is said of them. */
 static bool too_much;
 static Text defaults;
@@ -358,9 +360,24 @@ decide(void)
     }
 }
 
+/* Between transactions, a backend holds only its temporary slots. */
+static bool
+holds_slot(void)
+{
+    for (int i = 0; i < max_replication_slots; i++)
+        if (ReplicationSlotCtl->replication_slots[i].in_use &&
+            ReplicationSlotCtl->replication_slots[i].active_pid == MyProcPid)
+            return true;
+    return false;
+}
+
 static bool
 has_news(void)
 {
+    /* DISCARD ALL keeps a temporary slot, so the backend must end with its client. */
+    if (slot_created && holds_slot())
+        now.hidden++;
+    slot_created = false;
     now.locks = hash_get_num_entries(locks) > 0;
     now.cursors = hash_get_num_entries(portals) > 0;
     now.buffers = NLocBuffer > 0;
@@ -478,6 +495,14 @@ sets_sequence(Oid function)
     return function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL;
 }
 
+static bool
+creates_slot(Oid function)
+{
+    return function == F_PG_CREATE_LOGICAL_REPLICATION_SLOT || function == F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME ||
+           function == F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL ||
+           function == F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME;
+}
+
 static void
 session_object_access(ObjectAccessType access, Oid class, Oid object, int part, void *argument)
 {
@@ -488,6 +513,7 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
     if (access == OAT_FUNCTION_EXECUTE)
     {
         touched |= object == F_SET_CONFIG || object >= FirstNormalObjectId;
+        slot_created |= creates_slot(object);
         if (object >= FirstNormalObjectId && connects_elsewhere(object))
             now.hidden++;
         else if (object == F_NEXTVAL)

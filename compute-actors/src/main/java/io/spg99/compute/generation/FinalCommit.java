@@ -18,9 +18,13 @@ final class FinalCommit implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FinalCommit.class);
 
+    /** A WAL sender is idle in a transaction while it exports the snapshot of a new slot. It shows no xact_start. */
     private static final String OLDEST_TRANSACTION = """
-            SELECT (extract(epoch FROM max(clock_timestamp() - xact_start)) * 1000)::bigint FROM pg_stat_activity
-            WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()""";
+            SELECT (extract(epoch FROM max(clock_timestamp() - began)) * 1000)::bigint
+            FROM pg_stat_activity, LATERAL (SELECT CASE
+                WHEN backend_type = 'client backend' THEN xact_start
+                WHEN backend_type = 'walsender' AND state = 'idle in transaction' THEN state_change END) t (began)
+            WHERE pid <> pg_backend_pid()""";
 
     /** This commit waits for two Safekeepers. They then have all earlier WAL, including asynchronous commits. */
     private static final String LAST =

@@ -32,12 +32,16 @@ public final class ReplicationCommands {
 
     private static final Pattern SQL = Pattern.compile("\\s*+[A-Za-z0-9$]*+[\\x00-\\x7f&&[^_]]");
 
+    private static final Pattern CREATE = form("CREATE_REPLICATION_SLOT name (?:TEMPORARY )?LOGICAL name");
+    private static final Pattern START = form("START_REPLICATION SLOT name LOGICAL");
+
+    /** The options of CREATE_REPLICATION_SLOT that turn its default off, in the old and the new syntax. */
+    private static final Pattern NO_EXPORT =
+            Pattern.compile("(?:NOEXPORT|USE)_SNAPSHOT|(?i:snapshot\"?\\s*+['\"]?(?:nothing|use))");
+
     /** The first group is the slot, and the second is the plugin. */
     private static final List<Pattern> ALLOWED = List.of(
-            form("(?:IDENTIFY_SYSTEM|TIMELINE_HISTORY)"),
-            form("CREATE_REPLICATION_SLOT name (?:TEMPORARY )?LOGICAL name"),
-            form("START_REPLICATION SLOT name LOGICAL"),
-            form("(?:ALTER|DROP)_REPLICATION_SLOT name"));
+            form("(?:IDENTIFY_SYSTEM|TIMELINE_HISTORY)"), CREATE, START, form("(?:ALTER|DROP)_REPLICATION_SLOT name"));
 
     private static final SqlError NOT_ALLOWED = new SqlError(
             "0A000",
@@ -45,6 +49,14 @@ public final class ReplicationCommands {
             "Only logical replication is available: IDENTIFY_SYSTEM, CREATE_REPLICATION_SLOT name LOGICAL plugin,"
                     + " START_REPLICATION SLOT name LOGICAL, ALTER_REPLICATION_SLOT and DROP_REPLICATION_SLOT."
                     + " Their key words must be in capitals. To copy a database, use pg_dump or a branch.");
+
+    /** What a query leaves a replication connection doing, until the next query. */
+    public enum Activity {
+        STREAMS,
+        /** Other connections can copy the tables under the snapshot of the new slot. */
+        EXPORTS_SNAPSHOT,
+        OTHER
+    }
 
     private ReplicationCommands() {}
 
@@ -73,6 +85,15 @@ public final class ReplicationCommands {
             }
         }
         return Optional.of(NOT_ALLOWED);
+    }
+
+    /** Returns what the query does if it succeeds. See {@link #refusal} for the argument. */
+    public static Activity activity(String head) {
+        Matcher create = CREATE.matcher(head);
+        if (create.lookingAt()) {
+            return NO_EXPORT.matcher(head.substring(create.end())).find() ? Activity.OTHER : Activity.EXPORTS_SNAPSHOT;
+        }
+        return START.matcher(head).lookingAt() ? Activity.STREAMS : Activity.OTHER;
     }
 
     private static Optional<SqlError> refusalOfNames(Matcher command) {

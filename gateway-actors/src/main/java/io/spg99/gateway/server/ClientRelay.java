@@ -33,6 +33,9 @@ final class ClientRelay implements ServerConnection.Receiver {
 
         void transactionEnded();
 
+        /** The open transaction has exported a snapshot. This is repeated with each answer. */
+        void snapshotExported();
+
         /** The backend has ended between two transactions, and the session can go on with another one. */
         void backendEndedIdle();
 
@@ -258,6 +261,13 @@ final class ClientRelay implements ServerConnection.Receiver {
     private void onAnswersForwarded() {
         if (!state.is(Phase.ACTIVE)) {
             return;
+        }
+        if (status.hasExportedSnapshot()) {
+            listener.snapshotExported();
+        }
+        if (status.replicates()) {
+            // A freeze may have waited for the command that has ended, or for the stream to begin.
+            pool.freeze().reportDraining();
         }
         if (!status.dedicated() && protocol.transactionOver()) {
             // Flush now, because the end of this read is reported to the connection's next session.

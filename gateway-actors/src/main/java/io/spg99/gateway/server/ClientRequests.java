@@ -5,6 +5,7 @@ import static io.spg99.gateway.wire.PlainRequests.stringEnd;
 
 import io.netty.buffer.ByteBuf;
 import io.spg99.gateway.replication.ReplicationCommands;
+import io.spg99.gateway.replication.ReplicationCommands.Activity;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.SessionMemory;
@@ -79,6 +80,8 @@ final class ClientRequests {
     private @Nullable SqlError error;
     /** The statement name of the last Parse, for one that arrives in parts. */
     private String parseName = "";
+    /** What the last query of a replication connection does. */
+    private Activity activity = Activity.OTHER;
 
     ClientRequests(
             SharedSessionData shared,
@@ -109,6 +112,15 @@ final class ClientRequests {
 
     TransactionEffects effects() {
         return effects;
+    }
+
+    Activity activity() {
+        return activity;
+    }
+
+    /** Whether the open transaction has called pg_export_snapshot, as far as its text tells. */
+    boolean hasExportedSnapshot() {
+        return effects.any(Effects.EXPORTS_SNAPSHOT) && !beginsTransaction();
     }
 
     /** Whether only a part of a message has been forwarded. */
@@ -183,8 +195,7 @@ final class ClientRequests {
             } else if (replicates && reader.type() == Protocol.QUERY && unit != FrontendReader.Unit.PART) {
                 outcome = onReplicationQuery(unit, in, index);
             } else if (dedicated) {
-                plainRequests.read(unit, in, index);
-                outcome = tracker.terminated() ? Outcome.TERMINATED : Outcome.DONE;
+                outcome = onDedicated(unit, in, index);
             } else if (!skippedByBackend()) {
                 message.moveTo(index, end);
                 if (carried.sequencesMissingOn(server.state())) {
@@ -241,10 +252,21 @@ final class ClientRequests {
 
     // ---- messages
 
+    /** Of the effects, only an exported snapshot matters, because the session never leaves its server connection. */
+    private Outcome onDedicated(FrontendReader.Unit unit, ByteBuf in, int index) {
+        if (beginsTransaction()) {
+            effects.transactionEnded();
+        }
+        plainRequests.read(unit, in, index);
+        effects.add(plainRequests.effects() & Effects.EXPORTS_SNAPSHOT);
+        return tracker.terminated() ? Outcome.TERMINATED : Outcome.DONE;
+    }
+
     private Outcome onReplicationQuery(FrontendReader.Unit unit, ByteBuf in, int index) {
         String head = string(
                 in, index + Protocol.HEADER_BYTES, index + Math.min(reader.length(), ReplicationCommands.HEAD_BYTES));
         error = ReplicationCommands.refusal(head).orElse(null);
+        activity = error == null ? ReplicationCommands.activity(head) : Activity.OTHER;
         if (error != null) {
             if (unit != FrontendReader.Unit.MESSAGE || head.isEmpty()) {
                 return Outcome.MALFORMED;
@@ -254,7 +276,12 @@ final class ClientRequests {
             responses.add(answeredWith(error));
         } else if (unit == FrontendReader.Unit.MESSAGE && !ReplicationCommands.isSql(head)) {
             // The tracker is not told, because it would report the end of a stream as a commit of unknown outcome.
-            responses.add(ResponseQueue.Kind.QUERY);
+            responses.add(new ResponseQueue.Expected(ResponseQueue.Kind.QUERY, false) {
+                @Override
+                protected void failed() {
+                    activity = Activity.OTHER;
+                }
+            });
         } else {
             plainRequests.read(unit, in, index);
         }

@@ -231,6 +231,13 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         return router != null && status.pinnedBetweenTransactions() && router.isWithdrawn(pool);
     }
 
+    @Override
+    public void snapshotExported() {
+        if (router != null) {
+            router.snapshotExported(this);
+        }
+    }
+
     // ---- getting a server connection
 
     @Override
@@ -741,7 +748,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
                 && transactionOver
                 && !server.runsQuery()
                 && !carried.lasts(PinReason.LOAD)
-                && !carried.lasts(PinReason.HIDDEN);
+                && !carried.lasts(PinReason.HIDDEN)
+                // The session has not read the last report if its client left during the transaction.
+                && !server.state().hasHiddenState();
         if (reusable && before == Phase.ACTIVE && carried.held().isEmpty()) {
             dispatcher.giveBack(server);
         } else if (reusable && (before == Phase.ACTIVE || before == Phase.ABANDONED)) {

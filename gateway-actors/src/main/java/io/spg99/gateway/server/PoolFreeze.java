@@ -134,7 +134,7 @@ final class PoolFreeze {
             if (user == null) {
                 continue;
             }
-            if (user.status().replicates()) {
+            if (user.status().isResumableConsumer()) {
                 consumers.add(user);
             } else if (user.status().running()) {
                 running++;

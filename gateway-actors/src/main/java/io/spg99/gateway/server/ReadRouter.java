@@ -7,9 +7,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Chooses a pool for each transaction of one database's read sessions, and reports their demand to the database.
  *
  * <pre>
+ * the same host and role have exported a snapshot        -> the pool that has it, unless that replica lags
  * a replica is usable                                    -> its pool
  * none is, but one is starting or the routes are unknown -> the waiting pool, for a limited time
  * otherwise                                              -> a pool of read-only connections to the writer
@@ -47,7 +52,9 @@ final class ReadRouter {
     /** It never gets a lease. Its sessions have the notices and the cancellation of any other wait. */
     private final ServerPool waitingPool;
 
-    private final Map<String, ReplicaPool> replicas = new HashMap<>();
+    /** In the order of the routes, which have the oldest replica first. */
+    private final Map<String, ReplicaPool> replicas = new LinkedHashMap<>();
+
     private @Nullable ServerPool writerPool;
 
     /** Includes the clients that have not joined yet. */
@@ -60,6 +67,9 @@ final class ReadRouter {
 
     /** Whether {@link #used} has had a member since the last tick. That session may have left. */
     private boolean anyUsed;
+
+    /** The sessions that have exported a snapshot, the latest one last. Their transactions may have ended since. */
+    private final SequencedSet<ClientSession> exporters = new LinkedHashSet<>();
 
     /** Since when each pinned session has waited for its own replica. */
     private final Map<ClientSession, Long> heldSinceNanos = new HashMap<>();
@@ -118,6 +128,7 @@ final class ReadRouter {
     void leave(ClientSession session) {
         sessions.remove(session);
         used.remove(session);
+        exporters.remove(session);
         heldSinceNanos.remove(session);
     }
 
@@ -133,6 +144,10 @@ final class ReadRouter {
         return choose(session);
     }
 
+    void snapshotExported(ClientSession session) {
+        exporters.add(session);
+    }
+
     /** Whether this pool's server is a replica that may begin no transaction. */
     boolean isWithdrawn(ServerPool pool) {
         for (ReplicaPool replica : replicas.values()) {
@@ -144,7 +159,11 @@ final class ReadRouter {
     }
 
     private ServerPool choose(ClientSession session) {
-        ServerPool replica = chooseReplica(session.pool());
+        ServerPool exporting = poolWithSnapshotFor(session);
+        if (exporting != null) {
+            return exporting;
+        }
+        ServerPool replica = isDump(session) ? oldestReplica() : chooseReplica(session.pool());
         if (replica != null) {
             return replica;
         }
@@ -158,12 +177,51 @@ final class ReadRouter {
         return writerPool;
     }
 
+    /**
+     * A snapshot exists only on the server that has exported it. A transaction names the snapshot after it has begun,
+     * which is too late to choose a server. So every transaction that may be a worker of the exporter goes there.
+     */
+    private @Nullable ServerPool poolWithSnapshotFor(ClientSession session) {
+        if (exporters.isEmpty()) {
+            return null;
+        }
+        exporters.removeIf(exporter -> !exporter.status().hasExportedSnapshot());
+        for (ClientSession exporter : exporters.reversed()) {
+            if (exporter.status().hasSameOrigin(session.status()) && takesTransactions(exporter.pool())) {
+                return exporter.pool();
+            }
+        }
+        return null;
+    }
+
+    private boolean takesTransactions(ServerPool pool) {
+        return pool == writerPool
+                || replicas.values().stream().anyMatch(replica -> replica.pool() == pool && takesTransactions(replica));
+    }
+
+    private boolean takesTransactions(ReplicaPool replica) {
+        return routesKnown && replica.isUsable() && replica.isReachable();
+    }
+
+    private static boolean isDump(ClientSession session) {
+        return "pg_dump".equals(session.status().parameters().get("application_name"));
+    }
+
+    /** Every Gateway makes this choice, so a dump's workers find its snapshot even behind a load balancer. */
+    private @Nullable ServerPool oldestReplica() {
+        return replicas.values().stream()
+                .filter(this::takesTransactions)
+                .findFirst()
+                .map(ReplicaPool::pool)
+                .orElse(null);
+    }
+
     /** A session stays on its replica unless another one has at least two sessions fewer. */
     private @Nullable ServerPool chooseReplica(ServerPool current) {
         ServerPool least = null;
         boolean mayStay = false;
         for (ReplicaPool replica : replicas.values()) {
-            if (routesKnown && replica.isUsable() && replica.isReachable()) {
+            if (takesTransactions(replica)) {
                 mayStay |= replica.pool() == current;
                 if (least == null || replica.pool().sessionCount() < least.sessionCount()) {
                     least = replica.pool();
@@ -204,12 +262,13 @@ final class ReadRouter {
         routesKnown = true;
         starting = routes.starting();
         Map<String, ReplicaPool> unlisted = new HashMap<>(replicas);
+        replicas.clear();
         for (ReplicaRoutes.Replica route : routes.replicas()) {
-            unlisted.remove(route.id());
-            replicas.computeIfAbsent(route.id(), id -> new ReplicaPool(context, id, this::reroute))
-                    .listed(route);
+            ReplicaPool replica = Objects.requireNonNullElseGet(
+                    unlisted.remove(route.id()), () -> new ReplicaPool(context, route.id(), this::reroute));
+            replicas.put(route.id(), replica);
+            replica.listed(route);
         }
-        replicas.keySet().removeAll(unlisted.keySet());
         unlisted.values().forEach(ReplicaPool::ended);
         if (!starting || !demanded || chooseReplica(waitingPool) != null) {
             waitBeganNanos = OptionalLong.empty();

@@ -129,6 +129,31 @@ final class SessionStatus {
         };
     }
 
+    /**
+     * Whether this replication connection loses nothing if it ends now, because its consumer can continue from the slot.
+     * A consumer that copies its tables cannot get the snapshot of its slot again.
+     */
+    boolean isResumableConsumer() {
+        return replicates()
+                && switch (protocol.requests().activity()) {
+                    case STREAMS -> true;
+                    case EXPORTS_SNAPSHOT -> false;
+                    case OTHER -> !running();
+                };
+    }
+
+    boolean hasExportedSnapshot() {
+        return protocol.requests().hasExportedSnapshot();
+    }
+
+    /** Whether both clients have the same role and connect from the same host. */
+    boolean hasSameOrigin(SessionStatus other) {
+        return role.name().equals(other.role.name())
+                && connection.remote instanceof InetSocketAddress own
+                && other.connection.remote instanceof InetSocketAddress theirs
+                && own.getHostString().equals(theirs.getHostString());
+    }
+
     boolean waits() {
         return state.is(Phase.WAITING);
     }

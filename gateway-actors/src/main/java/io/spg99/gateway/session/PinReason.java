@@ -15,7 +15,7 @@ public enum PinReason {
     LOAD,
     /** It reads currval or lastval on a backend that does not track their values: until the session ends. */
     SEQUENCE,
-    /** State that nobody can be asked for (setseed, connections of dblink): until the session ends. */
+    /** State that only the end of the backend removes: setseed, a connection of dblink, a temporary slot. */
     HIDDEN,
     /** Prepared statements that cannot be prepared elsewhere: the Gateway does not have their text. */
     STATEMENT,

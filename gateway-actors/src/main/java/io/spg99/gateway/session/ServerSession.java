@@ -54,6 +54,11 @@ public final class ServerSession {
         return report.isPresent();
     }
 
+    /** Whether the backend has reported state that DISCARD ALL does not remove. */
+    public boolean hasHiddenState() {
+        return report.isPresent() && report.get().hidden() > 0;
+    }
+
     /** The last that its backend said. */
     public Optional<BackendReport> report() {
         return report;

@@ -3,6 +3,7 @@ package io.spg99.gateway.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.gateway.replication.ReplicationCommands.Activity;
 import io.spg99.testing.rules.Seed;
 import java.util.List;
 import java.util.Optional;
@@ -79,6 +80,18 @@ class ReplicationCommandsTest {
                     assertTrue(ReplicationCommands.refusal(head).isPresent(), head);
                 }
             }
+        }
+    }
+
+    @Test
+    void givenANewSlot_thenItExportsASnapshotUnlessAnOptionSaysOtherwise() {
+        String create = "CREATE_REPLICATION_SLOT USE_SNAPSHOT_1 LOGICAL pgoutput";
+        for (String options : List.of("", " EXPORT_SNAPSHOT", " (TWO_PHASE, SNAPSHOT 'export')")) {
+            assertEquals(Activity.EXPORTS_SNAPSHOT, ReplicationCommands.activity(create + options + "\0"), options);
+        }
+        for (String options :
+                List.of(" NOEXPORT_SNAPSHOT", " USE_SNAPSHOT", " (SNAPSHOT 'nothing')", "(snapshot use)")) {
+            assertEquals(Activity.OTHER, ReplicationCommands.activity(create + options + "\0"), options);
         }
     }
 }

@@ -176,6 +176,50 @@ class ReadRoutingTest {
     }
 
     @Test
+    void givenAnExportedSnapshot_thenItsWorkersFindItUntilItsReplicaLags() throws Exception {
+        for (String mode : List.of("", SESSION_MODE)) {
+            route(replica(standby, true), replica(shared, true));
+            try (Connection leader = reader(mode)) {
+                execute(leader, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+                String snapshot = query(leader, "SELECT pg_catalog.pg_export_snapshot()");
+                TestPostgres exporting = port(leader) == shared.port() ? shared : standby;
+                TestPostgres other = exporting == shared ? standby : shared;
+                try (Connection first = reader(mode);
+                        Connection second = reader("")) {
+                    for (Connection worker : List.of(first, second)) {
+                        execute(worker, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+                        execute(worker, "SET TRANSACTION SNAPSHOT '" + snapshot + "'");
+                        execute(worker, "COMMIT");
+                    }
+
+                    route(replica(exporting, false), replica(other, true));
+                    awaitMove(second, other);
+                    route(replica(exporting, true), replica(other, true));
+                    awaitMove(second, exporting);
+
+                    execute(leader, "COMMIT");
+                    awaitMove(second, other);
+                }
+            }
+        }
+    }
+
+    @Test
+    void givenSessionsOfPgDump_thenTheyUseTheOldestReplicaAsTheyDoOnEveryGateway() throws Exception {
+        route(replica(standby, true));
+        Properties properties = gateway.properties();
+        properties.setProperty("ApplicationName", "pg_dump");
+        properties.setProperty("assumeMinServerVersion", "17");
+        try (Connection first = gateway.connect(TestPostgres.DATABASE + ".read", properties);
+                Connection second = gateway.connect(TestPostgres.DATABASE + ".read", properties)) {
+            route(replica(shared, true), replica(standby, true));
+
+            awaitMove(first, shared);
+            assertEquals(shared.port(), port(second));
+        }
+    }
+
+    @Test
     void givenBusySessions_whenTheRoutesKeepChanging_thenNoTransactionFailsOrSeesAnotherSessionsState()
             throws Exception {
         route(replica(standby, true), replica(shared, true));

@@ -10,10 +10,13 @@ import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +65,10 @@ class ReplicationConnectionTest {
 
     private static PGReplicationStream stream(Connection consumer) throws SQLException {
         execute(consumer, "CREATE_REPLICATION_SLOT feed TEMPORARY LOGICAL pgoutput");
+        return streamExistingSlot(consumer);
+    }
+
+    private static PGReplicationStream streamExistingSlot(Connection consumer) throws SQLException {
         return consumer.unwrap(PGConnection.class)
                 .getReplicationAPI()
                 .replicationStream()
@@ -144,6 +151,79 @@ class ReplicationConnectionTest {
                     gateway.databases.told(LeaseCommand.Draining.class).getFirst();
             assertEquals(0, first.running() + first.pinned());
             discard(consumer);
+        }
+    }
+
+    @Test
+    void givenAnExportedSnapshot_whenTheDatabaseFreezes_thenTheHandoffWaitsUntilTheStreamBegins() throws Exception {
+        try (Connection consumer = consumer()) {
+            String snapshot;
+            try (Statement statement = consumer.createStatement();
+                    ResultSet slot =
+                            statement.executeQuery("CREATE_REPLICATION_SLOT feed TEMPORARY LOGICAL pgoutput")) {
+                assertTrue(slot.next());
+                snapshot = slot.getString("snapshot_name");
+            }
+
+            gateway.databases.freeze();
+
+            awaitBusySessions(1);
+            execute(admin, "BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '" + snapshot + "'; END");
+            streamExistingSlot(consumer);
+            awaitBusySessions(0);
+            awaitNoSlot();
+            discard(consumer);
+        }
+    }
+
+    @Test
+    void givenAConsumersTransaction_whenTheDatabaseFreezes_thenTheHandoffWaitsForItsEnd() throws Exception {
+        try (Connection consumer = consumer();
+                Connection refused = consumer()) {
+            execute(consumer, "BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ");
+            execute(consumer, "CREATE_REPLICATION_SLOT feed TEMPORARY LOGICAL pgoutput (SNAPSHOT 'use')");
+            assertThrows(SQLException.class, () -> execute(refused, "CREATE_REPLICATION_SLOT feed LOGICAL pgoutput"));
+
+            gateway.databases.freeze();
+
+            awaitBusySessions(1);
+            assertEquals("1", query(consumer, "SELECT 1"));
+            execute(consumer, "COMMIT");
+            awaitBusySessions(0);
+            discard(consumer);
+            discard(refused);
+        }
+    }
+
+    private void awaitBusySessions(int expected) {
+        Awaitility.await("a report of " + expected + " busy sessions")
+                .atMost(HANG)
+                .until(() -> gateway.databases.told(LeaseCommand.Draining.class).stream()
+                        .anyMatch(report -> report.running() + report.pinned() == expected));
+    }
+
+    @Test
+    void givenATemporarySlotOfAPooledClient_thenItStaysWithThatClientAndEndsWithIt() throws Exception {
+        String create = "SELECT pg_create_logical_replication_slot('poller', 'pgoutput', true)";
+        try (Connection other = gateway.connect()) {
+            try (Connection client = gateway.connect()) {
+                execute(client, create);
+                execute(other, "BEGIN");
+                assertEquals("t", query(client, "SELECT active_pid = pg_backend_pid() FROM pg_replication_slots"));
+                execute(other, "COMMIT");
+            }
+            awaitNoSlot();
+
+            // This client leaves before its statement has ended.
+            execute(admin, "SELECT pg_advisory_lock(58)");
+            Connection client = gateway.connect();
+            CompletableFuture<SQLException> left = CompletableFuture.supplyAsync(() ->
+                    assertThrows(SQLException.class, () -> execute(client, create + ", pg_advisory_xact_lock(58)")));
+            awaitTrue("SELECT count(*) = 1 FROM pg_stat_activity WHERE wait_event = 'advisory'");
+            discard(client);
+            left.get();
+            execute(admin, "SELECT pg_advisory_unlock(58)");
+            awaitNoSlot();
         }
     }
 

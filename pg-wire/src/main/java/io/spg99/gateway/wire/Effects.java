@@ -31,6 +31,9 @@ public final class Effects {
 
     public static final int SET_CONFIG = 1 << 11;
 
+    /** pg_export_snapshot. The snapshot ends with the transaction. */
+    public static final int EXPORTS_SNAPSHOT = 1 << 12;
+
     /** After any of these the session's settings are not known. */
     public static final int ANY_SETTING = SETTINGS | SET_CONFIG | OPAQUE;
 

@@ -47,6 +47,11 @@ public final class PlainRequests {
         }
     }
 
+    /** The bits of {@link Effects} that the text of the last message has. */
+    public int effects() {
+        return scanner.effects();
+    }
+
     private void track(byte type) {
         switch (type) {
             case Protocol.QUERY -> {

@@ -453,6 +453,8 @@ public final class SqlScanner {
             effects |= Effects.ADVISORY;
         } else if (name.startsWith("pg_temp_")) {
             effects |= Effects.TEMPORARY;
+        } else if (name.equals("pg_export_snapshot")) {
+            effects |= Effects.EXPORTS_SNAPSHOT;
         }
     }
 

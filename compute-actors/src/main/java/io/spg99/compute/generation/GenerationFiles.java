@@ -206,6 +206,10 @@ final class GenerationFiles {
     }
 
     private PgWalDirectory walDirectory(GenerationSpec spec, Recovery recovery, Lsn redo) {
+        return walDirectory(run, spec, recovery, redo);
+    }
+
+    static PgWalDirectory walDirectory(RunDirectory run, GenerationSpec spec, Recovery recovery, Lsn redo) {
         int segmentSize = spec.base().segmentSize();
         return new PgWalDirectory(
                 run.pgWal(spec),

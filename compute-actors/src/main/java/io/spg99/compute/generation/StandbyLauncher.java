@@ -91,6 +91,7 @@ final class StandbyLauncher {
             // Gateways connect to a hot standby ahead of the handoff, so that clients need not wait for that.
             // A hot standby must allow as many connections as any writer before it.
             parameters.put("hot_standby", "on");
+            addEarlierGenerations(spec, recovery);
             parameters.put("max_connections", Integer.toString(settings.mostConnections()));
             if (GenerationSpec.isLogical(spec.configured())
                     || PgControl.read(run.pgdata(spec)).maxWalSenders() == SlotLibrary.WAL_SENDERS) {
@@ -105,6 +106,11 @@ final class StandbyLauncher {
         });
         launcher.applyLimits(spec, server);
         return server;
+    }
+
+    private void addEarlierGenerations(GenerationSpec spec, Recovery recovery) throws IOException {
+        PgControl control = PgControl.read(run.pgdata(spec));
+        GenerationFiles.walDirectory(run, spec, recovery, control.redo()).addEarlierGenerations(control.timeline());
     }
 
     /** The position in a log line that reports the end of the WAL; empty for any other line. */

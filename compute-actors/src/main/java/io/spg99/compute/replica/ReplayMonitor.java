@@ -44,10 +44,11 @@ public final class ReplayMonitor implements AutoCloseable {
         return session.createStatement();
     }
 
+    /** The server has been killed by now, so the driver's own close would fail to send its last message. */
     @Override
     public void close() throws SQLException {
         if (session != null) {
-            session.close();
+            session.abort(Runnable::run);
         }
     }
 }

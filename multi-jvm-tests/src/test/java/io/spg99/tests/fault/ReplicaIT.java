@@ -318,6 +318,54 @@ class ReplicaIT {
     }
 
     @Test
+    void givenPreparedTransactionsOfEarlierWriters_thenReplicasStartAndStopWithoutAWarning() throws Exception {
+        String id = database.describe().path("id").asText();
+        database.execute("CREATE TABLE prepared (n int)");
+        for (int round = 0; round < 2; round++) {
+            database.execute("BEGIN; INSERT INTO prepared VALUES (1); PREPARE TRANSACTION 'p" + round + "'");
+            database.stop();
+        }
+        Server server = awaitReplica();
+        database.execute("COMMIT PREPARED 'p0'", "ROLLBACK PREPARED 'p1'");
+        try (ReadSession session = new ReadSession(database)) {
+            session.await("SELECT pg_is_in_recovery() AND count(*) = 1 FROM prepared");
+        }
+        database.stop();
+        awaitRemoved(server);
+        // The agent logs a failed removal after the files have gone, so this wake gives it the time.
+        database.execute("DROP TABLE prepared");
+
+        assertEquals(
+                List.of(),
+                platform.log()
+                        .lines()
+                        .filter(line -> line.contains(id) && line.matches(".*( WARN .*replica| startup .*FATAL).*"))
+                        .toList());
+    }
+
+    @Test
+    void givenNewDefaults_whenAReplicaHasReplayedThem_thenOnlyLaterLoginsHaveThem() throws Exception {
+        String value = "SELECT setting::bigint FROM pg_settings WHERE name = 'work_mem' AND pg_is_in_recovery()";
+        try (ReadSession open = new ReadSession(database)) {
+            open.awaitReplica(any -> true);
+            int kilobytes = 1000;
+            for (String target : List.of("DATABASE \"" + database.name() + "\"", "ROLE CURRENT_USER")) {
+                database.execute("ALTER " + target + " SET work_mem = " + ++kilobytes);
+                open.await("SELECT count(*) = 1 AND pg_is_in_recovery() FROM pg_db_role_setting" + " WHERE 'work_mem="
+                        + kilobytes + "' = ANY (setconfig)");
+
+                try (ReadSession later = new ReadSession(database)) {
+                    later.begin("READ COMMITTED");
+                    assertEquals(kilobytes, later.number(value), target);
+                }
+                open.begin("READ COMMITTED");
+                assertNotEquals(kilobytes, open.number(value), target);
+                open.execute("COMMIT");
+            }
+        }
+    }
+
+    @Test
     void givenAnotherNode_whenAReplicaStarts_thenItRunsThereUntilThatNodeLeaves() throws Exception {
         database.execute("CREATE TABLE counted (n int)");
         Path other = DevProcess.temporaryDirectory();

@@ -156,6 +156,33 @@ public record PgWalDirectory(
         writeEmptyHistories(known, Math.min(known + 2, parent()));
     }
 
+    /**
+     * Lets a hot standby read WAL again while it replays a generation from {@code first} on that is not the last. It does
+     * so for each prepared transaction, and looks for the record as a server of that generation would: by that
+     * generation's history file, and in its own file of the segment in which the next generation begins.
+     *
+     * <p>That file is a second name for the newest one. This is safe only because the server recycles no WAL files, and
+     * must happen before it starts.
+     */
+    public void addEarlierGenerations(int first) throws IOException {
+        List<WalHistory.Term> terms = history.terms();
+        for (int next = 1; next < terms.size(); next++) {
+            int generation = terms.get(next - 1).generation();
+            Lsn ended = terms.get(next).begin();
+            if (generation < first || !ended.isAfter(start)) {
+                continue;
+            }
+            if (generation > first) {
+                String lineage = WalFiles.history(new WalHistory(terms.subList(0, next)));
+                FileTree.writeReadable(historyFile(generation), lineage.getBytes(StandardCharsets.US_ASCII));
+            }
+            Path own = directory.resolve(WalFiles.segmentName(generation, ended.segment(segmentSize), segmentSize));
+            if (ended.offset(segmentSize) > 0 && !Files.exists(own)) {
+                Files.createLink(own, file(ended));
+            }
+        }
+    }
+
     private Path historyFile(int generation) {
         return directory.resolve(WalFiles.historyName(generation));
     }

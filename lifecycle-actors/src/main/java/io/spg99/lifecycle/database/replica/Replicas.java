@@ -404,7 +404,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     private void publish() {
         ReplicaStatus status = status();
         if (toldStatus
-                .filter(told -> told.running() == status.running() && told.connections() == status.connections())
+                .filter(told -> told.running() == status.running()
+                        && told.connections() == status.connections()
+                        && told.trouble().equals(status.trouble()))
                 .isEmpty()) {
             tell(status);
         }
@@ -448,7 +450,14 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
                 serving.size(),
                 serving.stream().map(replica -> replica.lag(quorum, now)).max(Comparator.naturalOrder()),
                 demand.connections(),
-                keepsFailing() ? Optional.of(lastFailure) : Optional.empty());
+                trouble());
+    }
+
+    /** The failures still count for the next pause when all wanted replicas serve again, but they are not shown. */
+    private Optional<String> trouble() {
+        int serving =
+                those(replica -> replica.isServing() && !isOutdated(replica)).size();
+        return keepsFailing() && serving < wanted() ? Optional.of(lastFailure) : Optional.empty();
     }
 
     private void tell(ReplicaStatus status) {

@@ -162,9 +162,10 @@ public final class ReplicasChild {
     public void onStatus(ReplicaStatus reported, Runnable project) {
         if (isChild(reported.from())) {
             int before = status.map(ReplicaStatus::running).orElse(0);
+            Optional<String> troubleBefore = trouble();
             status = Optional.of(reported);
             demand.onReplicas(reported.connections());
-            if (reported.running() != before) {
+            if (reported.running() != before || !reported.trouble().equals(troubleBefore)) {
                 project.run();
             }
         }

@@ -35,6 +35,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -55,6 +57,7 @@ class ReplicasTest {
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final TestProbe<ReplicaHost.Begin> host = KIT.createTestProbe();
     private final TestProbe<QuorumCommand> quorum = KIT.createTestProbe();
+    private final TestProbe<ReplicaStatus> database = KIT.createTestProbe();
     private final ActorRef<Replicas.Command> replicas;
 
     private record Agent(ReplicaHost.Begin begin, TestProbe<Replica.Command> commands) {
@@ -85,8 +88,7 @@ class ReplicasTest {
                 clock);
         ReplicaDemand first =
                 new ReplicaDemand("gw1", 1, 1, 1, List.of(), KIT.system().ignoreRef());
-        replicas = KIT.spawn(
-                Replicas.create("db", services, facts(1, 2), first, KIT.system().<ReplicaStatus>ignoreRef()));
+        replicas = KIT.spawn(Replicas.create("db", services, facts(1, 2), first, database.getRef()));
     }
 
     @AfterEach
@@ -248,6 +250,30 @@ class ReplicasTest {
 
         assertEquals(ReplicaRoutes.NONE, ask(1));
         assertEquals(2, meters.get("spg99.replica.failures").counter().count());
+    }
+
+    @Test
+    void givenStartsThatFailed_whenAReplicaServes_thenTheErrorEnds() {
+        for (int failure = 0; failure < 2; failure++) {
+            Agent agent = expectStart();
+            agent.begin().owner().tell(new ReplicaEvent.Failed(agent.id(), "the disk is full"));
+            pass(10, () -> {}, 1);
+        }
+        assertEquals(
+                Optional.of("a read replica has failed: the disk is full"),
+                nextStatus(status -> status.trouble().isPresent()).trouble());
+
+        expectStart().report();
+
+        assertEquals(
+                Optional.empty(), nextStatus(status -> status.running() == 1).trouble());
+    }
+
+    private ReplicaStatus nextStatus(Predicate<ReplicaStatus> wanted) {
+        return Stream.generate(database::receiveMessage)
+                .filter(wanted)
+                .findFirst()
+                .orElseThrow();
     }
 
     @Test

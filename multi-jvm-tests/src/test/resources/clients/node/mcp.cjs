@@ -1,5 +1,6 @@
 // Drives 'spg99 mcp' with the official client. McpIT runs it: node mcp.cjs SCENARIO LAUNCHER TENANT/DATABASE
 const assert = require('node:assert/strict');
+const { setTimeout } = require('node:timers/promises');
 const { Client } = require('@modelcontextprotocol/sdk/client/index.js');
 const { StdioClientTransport } = require('@modelcontextprotocol/sdk/client/stdio.js');
 
@@ -75,6 +76,21 @@ async function readOnly() {
   await refused('describe_schema', { database, table: 'missing' }, /does not exist/);
 }
 
+/** Returns when the server has ended the statement. McpIT then checks that the row is still there. */
+async function cancelledWrite() {
+  const sql = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+  const awaitSleepers = async (count) => {
+    while ((await call('run_sql', { database, sql })).results[0].rows[0][0] !== count) await setTimeout(100);
+  };
+  const abort = new AbortController();
+  const values = { database, sql: 'DELETE FROM item; SELECT pg_sleep(900)' };
+  const write = client.callTool({ name: 'write_sql', arguments: values }, undefined, { ...patience, signal: abort.signal });
+  await awaitSleepers('1');
+  abort.abort();
+  await assert.rejects(write);
+  await awaitSleepers('0');
+}
+
 async function migration() {
   await connect('--allow-writes');
   await refused('try_migration', { database, sql: 'ALTER TABLE item ADD price int NOT NULL' }, /23502/);
@@ -92,6 +108,8 @@ async function migration() {
   const point = (await call('apply_migration', { branch })).restore_point;
   await refused('apply_migration', { branch }, /applied already/);
   await refused('write_sql', { database, sql: 'DELETE FROM item; SELECT 1 / 0' }, /rolled_back/);
+
+  await cancelledWrite();
 
   assert.equal((await call('show_history', { database })).restore_points[0].name, point);
   const before = await call('create_branch', { database, name: 'mcp_before', at: point });

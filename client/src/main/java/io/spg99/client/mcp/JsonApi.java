@@ -8,6 +8,10 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -19,6 +23,11 @@ record JsonApi(ApiCalls calls) {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
     private static final Duration CREATION_LIMIT = Duration.ofMinutes(10);
+
+    /** Longer than the timeouts of a request's connection. */
+    private static final Duration REQUEST_LIMIT = Duration.ofMinutes(10);
+
+    private static final String CANCELLED = "the call was cancelled";
 
     static ObjectNode object() {
         return MAPPER.createObjectNode();
@@ -48,6 +57,31 @@ record JsonApi(ApiCalls calls) {
         return parse(calls.send("POST", path, body.toString()));
     }
 
+    /**
+     * Like {@link #post}, but an interrupt closes the connection. The server then cancels the request's SQL, and rolls
+     * back what is not committed.
+     */
+    ObjectNode postCancellable(String path, JsonNode body) {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new ToolFailure(CANCELLED);
+        }
+        FutureTask<ObjectNode> request = new FutureTask<>(() -> post(path, body));
+        // Interrupting a virtual thread closes the socket on which it waits.
+        Thread.startVirtualThread(request);
+        try {
+            return request.get(REQUEST_LIMIT.toSeconds(), TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ToolFailure(CANCELLED);
+        } catch (TimeoutException e) {
+            throw new ToolFailure("the server has not answered: before you repeat a change, check whether it was made");
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof ToolFailure failure ? failure : new IllegalStateException(e.getCause());
+        } finally {
+            request.cancel(true);
+        }
+    }
+
     void delete(String path) {
         calls.send("DELETE", path, "");
     }
@@ -62,13 +96,22 @@ record JsonApi(ApiCalls calls) {
                 throw new ToolFailure(
                         "%s is still being created after %d minutes".formatted(name, CREATION_LIMIT.toMinutes()));
             }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+            pause();
             made = get(listPath + "/" + name);
         }
         if (!List.of("ready", "stopped", "booting").contains(made.path("state").asText())) {
             throw new ToolFailure("%s could not be created: %s".formatted(name, pick(made, "state", "last_error")));
         }
         return made;
+    }
+
+    /** A thread whose call was cancelled waits too, and stays interrupted. */
+    private static void pause() {
+        boolean cancelled = Thread.interrupted();
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        if (cancelled) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private static ObjectNode parse(String text) {

@@ -58,7 +58,7 @@ final class Migrations {
         if (trial == null) {
             throw new ToolFailure(
                     branch
-                            + " has no migration that waits to be applied: it was applied already, or it is not from try_migration of this server");
+                            + " has no migration that waits to be applied: it was applied already, its apply_migration failed or was cancelled, or it is not from try_migration of this server");
         }
         String point = uniqueName("before_migration");
         try {

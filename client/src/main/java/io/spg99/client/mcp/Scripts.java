@@ -28,7 +28,7 @@ record Scripts(JsonApi api) {
     JsonNode query(Database database, String sql, String parameter) {
         ObjectNode body = JsonApi.object().put("query", sql);
         body.putArray("params").add(parameter);
-        return api.post(database.path() + READ_ONLY, body).path("rows");
+        return api.postCancellable(database.path() + READ_ONLY, body).path("rows");
     }
 
     ObjectNode write(Database database, String sql, boolean inTransaction) {
@@ -42,8 +42,8 @@ record Scripts(JsonApi api) {
     /** @param setup statements that run first, and are left out of the answer */
     private ObjectNode run(String path, List<String> setup, String sql, int maxRows) {
         String prefix = String.join("", setup);
-        JsonNode response =
-                api.post(path, JsonApi.object().put("script", prefix + sql).put("max_rows", maxRows));
+        JsonNode response = api.postCancellable(
+                path, JsonApi.object().put("script", prefix + sql).put("max_rows", maxRows));
         ObjectNode answer = JsonApi.object();
         if (response.hasNonNull("error")) {
             answer.set(Tool.ERROR, error(response.get("error"), prefix.length()));

@@ -14,33 +14,45 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /**
  * Carries the SDK's messages, one in each line. The SDK's own transport for stdio stops reading after a malformed line,
- * and drops the answers that are due when the input ends.
+ * and drops the answers that are due when the input ends. The SDK also ignores a client's cancellation, so this class
+ * handles that.
  */
 final class StdioTransport implements McpServerTransportProvider {
 
     static final int MOST_LINE_BYTES = 4 << 20;
 
-    /** Each call can hold 10 MiB of rows. Further requests wait in the pipe. */
-    private static final int MOST_CALLS = 8;
+    /** For all messages that are not answered yet. Further ones wait in the pipe, and so delay a ping behind them. */
+    private static final int MOST_PENDING_BYTES = 64 << 20;
+
+    /** What a message takes beside its text. */
+    private static final int MESSAGE_BYTES = 8 << 10;
+
+    private static final String CANCELLED = "notifications/cancelled";
 
     /** Longer than any tool takes. */
     private static final Duration CALL_LIMIT = Duration.ofMinutes(30);
 
-    /** How long running calls may continue after the end of the input. */
+    /** After the end of the input, this is the longest wait for the next answer. */
     private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
 
     private final McpJsonMapper mapper;
     private final PrintStream out;
-    private final Semaphore calls = new Semaphore(MOST_CALLS);
+    private final Semaphore freeBytes = new Semaphore(MOST_PENDING_BYTES);
+
+    /** The requests that may still run, by their ID. Only the thread that reads the input uses this. */
+    private final Map<Object, Disposable> pending = new HashMap<>();
 
     private @Nullable McpServerSession session;
 
@@ -63,23 +75,51 @@ final class StdioTransport implements McpServerTransportProvider {
                 }
             }
             receive(line);
-            acquire(MOST_CALLS, EXIT_LIMIT);
+            acquire(MOST_PENDING_BYTES, EXIT_LIMIT);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void acquire(int permits, Duration limit) throws IOException, InterruptedException {
-        if (!calls.tryAcquire(permits, limit.toSeconds(), TimeUnit.SECONDS)) {
-            throw new IOException("some requests were not answered within " + limit.toSeconds() + " s");
+    /** @param limit for a wait in which no request is answered */
+    private void acquire(int bytes, Duration limit) throws IOException, InterruptedException {
+        int free = freeBytes.availablePermits();
+        while (!freeBytes.tryAcquire(bytes, limit.toSeconds(), TimeUnit.SECONDS)) {
+            if (freeBytes.availablePermits() == free) {
+                throw new IOException("some requests were not answered within " + limit.toSeconds() + " s");
+            }
+            free = freeBytes.availablePermits();
         }
     }
 
     private void receive(ByteArrayOutputStream line) throws IOException, InterruptedException {
-        Optional<McpSchema.JSONRPCMessage> message = parse(line);
-        if (message.isPresent()) {
-            acquire(1, CALL_LIMIT);
-            session().handle(message.get()).doFinally(end -> calls.release()).subscribe();
+        Optional<McpSchema.JSONRPCMessage> parsed = parse(line);
+        if (parsed.isEmpty()) {
+            return;
+        }
+        if (parsed.get() instanceof McpSchema.JSONRPCNotification notice && CANCELLED.equals(notice.method())) {
+            cancel(notice);
+        } else {
+            start(parsed.get(), MESSAGE_BYTES + line.size());
+        }
+    }
+
+    private void start(McpSchema.JSONRPCMessage message, int bytes) throws IOException, InterruptedException {
+        acquire(bytes, CALL_LIMIT);
+        Disposable work = session()
+                .handle(message)
+                .doFinally(end -> freeBytes.release(bytes))
+                .subscribe();
+        pending.values().removeIf(Disposable::isDisposed);
+        if (message instanceof McpSchema.JSONRPCRequest request) {
+            pending.put(request.id(), work);
+        }
+    }
+
+    /** A cancelled request gets no answer, and an unknown one is ignored, as the protocol asks. */
+    private void cancel(McpSchema.JSONRPCNotification notice) {
+        if (notice.params() instanceof Map<?, ?> parameters) {
+            Optional.ofNullable(parameters.get("requestId")).map(pending::get).ifPresent(Disposable::dispose);
         }
     }
 

@@ -11,16 +11,26 @@ import io.spg99.testing.rules.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a client gets for lines that the official client never sends, and for answers of any size. */
 class ToolServerTest {
+
+    private static final int HANG_SECONDS = 120;
 
     private static final String HANDSHAKE = """
             {"jsonrpc":"2.0","id":0,"method":"initialize","params":{"protocolVersion":"2025-06-18",\
@@ -55,6 +65,92 @@ class ToolServerTest {
                         .filter(line -> line.contains("\"isError\":false"))
                         .distinct()
                         .count());
+    }
+
+    @Test
+    void givenAllThreadsAreBusy_thenAPingIsAnsweredAndCancelledCallsEndOrNeverBegin() throws Exception {
+        CountDownLatch begun = new CountDownLatch(ToolServer.MOST_CALLS);
+        CountDownLatch ended = new CountDownLatch(ToolServer.MOST_CALLS);
+        AtomicInteger requests = new AtomicInteger();
+        ApiCalls endless = (method, path, body) -> {
+            requests.incrementAndGet();
+            begun.countDown();
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+                ended.countDown();
+            }
+            throw new ToolFailure("the connection was closed");
+        };
+        int waiting = ToolServer.MOST_CALLS + 1;
+        String calls = IntStream.rangeClosed(1, waiting)
+                .mapToObj(id -> call(id, "run_sql"))
+                .collect(Collectors.joining());
+        String cancellations = IntStream.rangeClosed(0, waiting)
+                .mapToObj(earlier -> cancellation(waiting - earlier))
+                .collect(Collectors.joining());
+        String ping = "{\"jsonrpc\":\"2.0\",\"id\":\"ping\",\"method\":\"ping\"}\n";
+
+        List<String> answered = answeredIds(endless, calls, begun, ping + cancellations);
+
+        assertEquals(List.of("0", "ping"), answered);
+        assertTrue(ended.await(HANG_SECONDS, TimeUnit.SECONDS));
+        assertEquals(ToolServer.MOST_CALLS, requests.get());
+    }
+
+    @Test
+    void givenATrialWhoseBranchIsBeingCreated_whenItIsCancelled_thenNoSqlRunsAndTheBranchIsDeleted() throws Exception {
+        CountDownLatch creating = new CountDownLatch(1);
+        CountDownLatch deleted = new CountDownLatch(1);
+        List<String> methods = new CopyOnWriteArrayList<>();
+        ApiCalls api = (method, path, body) -> {
+            methods.add(method);
+            creating.countDown();
+            if (method.equals("DELETE")) {
+                deleted.countDown();
+            }
+            return "{\"state\":\"%s\"}".formatted(Thread.currentThread().isInterrupted() ? "ready" : "creating");
+        };
+
+        answeredIds(api, call(1, "try_migration"), creating, cancellation(1));
+
+        assertTrue(deleted.await(HANG_SECONDS, TimeUnit.SECONDS));
+        assertEquals(1, Collections.frequency(methods, "POST"), methods::toString);
+    }
+
+    private static String call(int id, String tool) {
+        return """
+                {"jsonrpc":"2.0","id":%d,"method":"tools/call",\
+                "params":{"name":"%s","arguments":{"database":"acme/shop","sql":"SELECT 1"}}}
+                """.formatted(id, tool);
+    }
+
+    private static String cancellation(int id) {
+        return """
+                {"jsonrpc":"2.0","method":"notifications/cancelled","params":{"requestId":%d}}
+                """.formatted(id);
+    }
+
+    /** Sends {@code first}, waits for the latch, and sends {@code then}. */
+    private static List<String> answeredIds(ApiCalls api, String first, CountDownLatch latch, String then)
+            throws Exception {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        PipedOutputStream client = new PipedOutputStream();
+        PipedInputStream in = new PipedInputStream(client, 1 << 16);
+        FutureTask<Boolean> server = new FutureTask<>(() -> {
+            ToolServer.serve(api, Access.WRITES, in, new PrintStream(out, false, StandardCharsets.UTF_8));
+            return true;
+        });
+        try (client) {
+            client.write((HANDSHAKE + first).getBytes(StandardCharsets.UTF_8));
+            Thread.ofPlatform().daemon().start(server);
+            assertTrue(latch.await(HANG_SECONDS, TimeUnit.SECONDS));
+            client.write(then.getBytes(StandardCharsets.UTF_8));
+        }
+        server.get(HANG_SECONDS, TimeUnit.SECONDS);
+        return JsonApi.MAPPER.readerFor(JsonNode.class).<JsonNode>readValues(out.toByteArray()).readAll().stream()
+                .map(answer -> answer.path("id").asText())
+                .toList();
     }
 
     @Test

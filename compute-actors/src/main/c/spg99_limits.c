@@ -9,6 +9,7 @@
  *
  *    file_calls.c  intercepts the calls that write to a file
  *    storage.c     refuses to extend a file beyond the limit
+ *    vacuum.c      lets indexes reuse the pages that a VACUUM has emptied
  *    wal_rate.c    makes a process wait that has written WAL too fast
  */
 #include <fcntl.h>
@@ -116,12 +117,23 @@ activity_of(const Node *statement)
 }
 
 static void
+run_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
+            ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
+            QueryCompletion *completion)
+{
+    VacuumStmt *second = plan_second_vacuum(planned->utilityStmt);
+
+    next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
+    run_second_vacuum(second);
+}
+
+static void
 limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
                ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                QueryCompletion *completion)
 {
     RUN_AS(activity_of(planned->utilityStmt),
-           next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion));
+           run_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion));
 }
 
 static void

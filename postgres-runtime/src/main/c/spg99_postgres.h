@@ -934,6 +934,22 @@ typedef struct
     MORE_FIELDS
 } ModifyTable;
 
+typedef struct
+{
+    NodeTag type;
+    List *options;
+    List *rels;
+    bool is_vacuumcmd;
+} VacuumStmt;
+
+typedef struct
+{
+    NodeTag type;
+    RangeVar *relation;
+    Oid oid;
+    List *va_cols;
+} VacuumRelation;
+
 /*** nodes/execnodes.h ***/
 
 typedef struct
@@ -1123,6 +1139,7 @@ extern bool query_tree_walker_impl(Query *query, tree_walker_callback walker, vo
 extern Query *transformTopLevelStmt(ParseState *parser, RawStmt *statement);
 extern List *QueryRewrite(Query *query);
 extern char *defGetString(DefElem *option);
+extern bool defGetBoolean(DefElem *option);
 
 /*** lib/ilist.h ***/
 
@@ -1384,6 +1401,7 @@ extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
 extern void PreventInTransactionBlock(bool top_level, const char *command);
 extern bool IsTransactionState(void);
+extern TransactionId GetTopTransactionId(void);
 extern TransactionId GetTopTransactionIdIfAny(void);
 extern void RegisterSubXactCallback(SubXactCallback callback, void *argument);
 extern SubTransactionId GetCurrentSubTransactionId(void);
@@ -2014,6 +2032,10 @@ typedef struct
 
 extern void AlterForeignServerOwner_oid(Oid server, Oid owner);
 extern void AlterPublicationOwner_oid(Oid publication, Oid owner);
+
+/*** commands/vacuum.h ***/
+
+extern void ExecVacuum(ParseState *parser, VacuumStmt *statement, bool top_level);
 
 /*** commands/tablecmds.h, commands/trigger.h ***/
 

@@ -10,9 +10,11 @@
 #pragma weak CheckRelationOidLockedByMe
 #pragma weak ClientConnectionLost
 #pragma weak CritSectionCount
+#pragma weak ExecVacuum
 #pragma weak ExecutorFinish_hook
 #pragma weak ExecutorRun_hook
 #pragma weak GetAuthenticatedUserId
+#pragma weak GetTopTransactionId
 #pragma weak GetTopTransactionIdIfAny
 #pragma weak InterruptHoldoffCount
 #pragma weak InterruptPending
@@ -30,12 +32,15 @@
 #pragma weak TransactionTimeoutPending
 #pragma weak WaitEventExtensionNew
 #pragma weak am_db_walsender
+#pragma weak copyObjectImpl
+#pragma weak defGetBoolean
 #pragma weak emit_log_hook
 #pragma weak errcode
 #pragma weak errfinish
 #pragma weak errhint
 #pragma weak errmsg_internal
 #pragma weak errstart
+#pragma weak lappend
 #pragma weak my_wait_event_info
 #pragma weak pgWalUsage
 #pragma weak pg_re_throw
@@ -85,6 +90,12 @@ bool is_limited_in_rate(void);
 /* storage.c */
 
 void before_extension(int file, off_t end);
+bool is_nearly_full(void);
+
+/* vacuum.c */
+
+VacuumStmt *plan_second_vacuum(const Node *statement);
+void run_second_vacuum(VacuumStmt *second);
 
 /* wal_rate.c */
 

@@ -68,6 +68,14 @@ fits(int64_t growth)
     return limit == 0 || (accounts->measured && size() + growth <= limit);
 }
 
+/* Whether less than a tenth of the limit is left. */
+bool
+is_nearly_full(void)
+{
+    measure();
+    return !fits(limits->storage_bytes / 10);
+}
+
 /* An error in a critical section would be a PANIC. Outside a running transaction, nothing could be rolled back. */
 static bool
 can_refuse(void)

@@ -133,6 +133,23 @@ class WriteLimitsTest {
         run(session, insert);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"VACUUM t", "VACUUM (ANALYZE, VERBOSE, FULL false) t (id)", "VACUUM"})
+    void givenAnAscendingKeyAtTheLimit_whenOldRowsAreDeletedAndVacuumedOnce_thenNewRowsFit(String vacuum)
+            throws Exception {
+        run(session, "ALTER TABLE t ADD PRIMARY KEY (id)");
+        fill(20_000);
+        // The limit leaves no room, whatever VACUUM frees in the catalogs.
+        limit(size() - 2 * MB, 0);
+        String insert = "INSERT INTO t SELECT n, repeat('x', 200) FROM generate_series(20001, 30000) n";
+        assertFull(insert);
+
+        run(session, "DELETE FROM t WHERE id < 16000");
+        run(session, vacuum);
+
+        run(session, insert);
+    }
+
     @Test
     void givenADatabaseFarBeyondItsLimit_thenReadingDeletingVacuumAndTheAgentWork() throws Exception {
         run(session, "CREATE INDEX ON t (id); CREATE INDEX ON t (id, body); CREATE INDEX ON t USING hash (id)");

@@ -84,7 +84,18 @@ class MaskedBranchIT {
 
     @AfterAll
     static void deleteDatabases(DevProcess dev) throws IOException {
-        List.of(PARENT, "masked", "masked-child", "masked-ci", "bare", "unwoken", "seeded")
+        List.of(
+                        PARENT,
+                        "masked",
+                        "masked-child",
+                        "masked-ci",
+                        "bare",
+                        "unwoken",
+                        "seeded",
+                        "full",
+                        "full-masked",
+                        "published",
+                        "published-masked")
                 .forEach(new Cli(dev)::delete);
     }
 
@@ -209,6 +220,47 @@ class MaskedBranchIT {
         } finally {
             dev.api().delete("/v2/keys/" + key.get("id").asText());
             dev.api().delete(required);
+        }
+    }
+
+    @Test
+    void givenAParentAtItsStorageLimit_thenAScriptCanMaskItButNotEnlargeIt() throws Exception {
+        branches.createEmpty("full");
+        branches.execute("full", "CREATE TABLE note AS SELECT repeat('x', 1000) AS body FROM generate_series(1, 4000)");
+        String limit = PreparedBranches.json(Map.of("max_storage_bytes", "10MB"));
+        assertEquals(200, dev.api().call("PATCH", branches.path("full"), limit).status());
+
+        branches.create("full-masked", Map.of("database", "full", "prepare", "UPDATE note SET body = upper(body)"));
+        branches.request("enlarged", Map.of("database", "full", "prepare", "INSERT INTO note TABLE note"));
+
+        assertHas("exceeds the storage limit: the branch would have", branches.failure("enlarged"));
+    }
+
+    @Test
+    void givenAPublishedTableWithoutAKey_whenAScriptMasksIt_thenThePublicationsAreAsItLeftThem() throws Exception {
+        String parent = PreparedBranches.json(Map.of("name", "published", "logical_replication", true));
+        assertEquals(201, dev.api().post(branches.list(), parent).status());
+        branches.execute("published", """
+                CREATE TABLE visit AS SELECT generate_series(1, 2) AS id, 'private' AS note;
+                CREATE PUBLICATION altered FOR TABLE visit WHERE (id > 0);
+                CREATE PUBLICATION dropped FOR TABLE visit;
+                CREATE PUBLICATION everything FOR ALL TABLES;
+                CREATE PUBLICATION updates FOR TABLE visit (note) WITH (publish = 'update')""");
+        String script = """
+                UPDATE visit SET note = 'masked';
+                DELETE FROM visit WHERE id = 2;
+                ALTER PUBLICATION altered SET (publish = 'insert');
+                DROP PUBLICATION dropped""";
+
+        branches.create("published-masked", Map.of("database", "published", "prepare", script));
+
+        try (Connection owner = branches.connect("published-masked")) {
+            assertEquals(List.of("masked"), FirstColumn.strings(owner, "SELECT note FROM visit"));
+            assertEquals(
+                    List.of("(altered,t,f,f,f)", "(everything,t,t,t,t)", "(updates,f,t,f,f)"),
+                    FirstColumn.strings(owner, """
+                            SELECT (pubname, pubinsert, pubupdate, pubdelete, pubtruncate)::text
+                            FROM pg_publication ORDER BY pubname"""));
         }
     }
 

@@ -102,8 +102,15 @@ public record SealRequest(
      * @param role the owner of the database, who runs the scripts
      * @param profile the name of the profile whose limits apply to them
      * @param locale the database's ICU locale, which a source that never had a writer still lacks
+     * @param maxStorageBytes the branch's storage limit; zero if it has none, or if an earlier release asks
      */
-    public record Prepare(Preparation steps, String role, String profile, Optional<String> locale) {
+    public record Prepare(
+            Preparation steps, String role, String profile, Optional<String> locale, long maxStorageBytes) {
+
+        /** The branch has no storage limit. */
+        public Prepare(Preparation steps, String role, String profile, Optional<String> locale) {
+            this(steps, role, profile, locale, 0);
+        }
 
         /** A released constructor, from before {@code locale} was added. */
         public Prepare(Preparation steps, String role, String profile) {

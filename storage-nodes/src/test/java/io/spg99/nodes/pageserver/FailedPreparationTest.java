@@ -36,6 +36,8 @@ class FailedPreparationTest {
     private static final String ENDLESS =
             "DO $$ BEGIN LOOP BEGIN RAISE NOTICE '%', repeat('x', 100000); EXCEPTION WHEN query_canceled THEN END; END LOOP; END $$";
 
+    private static final long MAX_STORAGE_BYTES = 9_000_000;
+
     private static TestTimelines timelines;
     private static Sealer sealer;
 
@@ -62,7 +64,7 @@ class FailedPreparationTest {
                 SealRequest.Contents.BRANCH,
                 new TimelineOwner("id", "tenant", "masked"),
                 Optional.empty(),
-                Optional.of(new SealRequest.Prepare(steps, "tnt_test", "L1")));
+                Optional.of(new SealRequest.Prepare(steps, "tnt_test", "L1", Optional.empty(), MAX_STORAGE_BYTES)));
         Sealer preparing = sealer.with(
                 new Preparer(new WriterRules(timelines.binaries, timelines.images, ConfigFactory.load()), limit));
 
@@ -97,6 +99,15 @@ class FailedPreparationTest {
 
         assertTrue(reason.contains(cause), reason);
         assertFalse(reason.contains("hidden"), reason);
+    }
+
+    @Test
+    void givenAScriptFarBeyondTheStorageLimit_thenItIsEndedWhileItRuns() throws IOException {
+        String reason = refusal(
+                "CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 40000); SELECT pg_sleep(900)",
+                Duration.ofMinutes(5));
+
+        assertTrue(reason.matches(".*storage limit: the branch was stopped at .* max_storage_bytes is 9.0 MB"), reason);
     }
 
     @Test

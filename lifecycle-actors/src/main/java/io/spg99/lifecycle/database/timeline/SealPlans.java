@@ -109,7 +109,8 @@ public final class SealPlans {
                         steps,
                         database.spec().roleName(),
                         database.spec().size().name(),
-                        IcuLocale.of(database.spec())));
+                        IcuLocale.of(database.spec()),
+                        database.spec().tunables().limits().maxStorageBytes().orElse(0L)));
         return new SealRequest(
                 timeline,
                 base.image(),

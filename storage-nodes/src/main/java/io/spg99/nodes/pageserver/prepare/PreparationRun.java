@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -28,8 +29,8 @@ public final class PreparationRun {
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
-    /** Asking whether the branch was deleted costs a request to object storage. */
-    private static final int CHECKS_PER_REQUEST = 8;
+    /** Asking whether the branch was deleted costs a request to object storage, and measuring it lists its files. */
+    private static final int CHECKS_PER_COSTLY_CHECK = 8;
 
     /** The snapshots of other databases need this much of the disk, or a tenth of a small one. */
     private static final long DISK_RESERVE_BYTES = 1L << 30;
@@ -39,6 +40,9 @@ public final class PreparationRun {
     private final String database;
     private final Duration limit;
     private final IoSupplier<Boolean> isDeleted;
+
+    /** Empty until the database is open, and for a branch without that limit. */
+    private volatile Optional<StorageLimit> storage = Optional.empty();
 
     PreparationRun(
             OwnerRules.Server rules,
@@ -86,6 +90,9 @@ public final class PreparationRun {
         Future<?> work = Blocking.run(threads, () -> {
             rules.apply(postmaster, socket, database, request.role(), request.locale());
             try (PrivateDatabase opened = new PrivateDatabase(socket, database)) {
+                if (request.maxStorageBytes() > 0) {
+                    storage = Optional.of(StorageLimit.of(request.maxStorageBytes(), opened, pgdata));
+                }
                 new PreparationSteps(opened, request.role()).run(request.steps());
             }
             return true;
@@ -97,9 +104,17 @@ public final class PreparationRun {
             if (disk.getUsableSpace() < Math.min(DISK_RESERVE_BYTES, disk.getTotalSpace() / 10)) {
                 throw refusal("needs more disk space than the Pageserver has");
             }
-            if (check % CHECKS_PER_REQUEST == 0 && isDeleted.get()) {
-                throw refusal("was cancelled");
+            if (check % CHECKS_PER_COSTLY_CHECK == 0) {
+                if (isDeleted.get()) {
+                    throw refusal("was cancelled");
+                }
+                if (storage.isPresent()) {
+                    storage.get().checkWork();
+                }
             }
+        }
+        if (storage.isPresent()) {
+            storage.get().checkResult();
         }
     }
 

@@ -5,6 +5,7 @@ import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 
 /** The SQL of a preparation. Each step ends with a {@link Cleanup}, so the next one sees nothing that it has removed. */
@@ -17,6 +18,18 @@ final class PreparationSteps {
 
     /** A policy would make the script skip rows silently. With this setting, the statement fails instead. */
     private static final String ALL_ROWS = "-c row_security=off";
+
+    /**
+     * PostgreSQL refuses UPDATE and DELETE on a published table without a replica identity. No consumer reads the WAL of
+     * a script, so publications publish nothing while it runs. This returns the SQL that resumes them, which skips one
+     * whose actions the script has set.
+     */
+    private static final String PAUSE_PUBLICATIONS = """
+            UPDATE pg_publication p SET (pubinsert, pubupdate, pubdelete, pubtruncate) = (false, false, false, false)
+            FROM pg_publication was WHERE was.oid = p.oid
+            RETURNING format('UPDATE pg_publication SET (pubinsert, pubupdate, pubdelete, pubtruncate) = (%L, %L, %L, %L)
+                              WHERE oid = %s AND NOT (pubinsert OR pubupdate OR pubdelete OR pubtruncate)',
+                             was.pubinsert, was.pubupdate, was.pubdelete, was.pubtruncate, p.oid)""";
 
     private final PrivateDatabase database;
     private final String owner;
@@ -45,6 +58,7 @@ final class PreparationSteps {
 
     /** Sends each statement by itself, as psql does, so that VACUUM and procedures that commit work too. */
     private void runScript(String name, String script) throws IOException, SQLException {
+        List<String> resumePublications = database.column(PAUSE_PUBLICATIONS);
         database.runAs(owner, ALL_ROWS, session -> {
             for (SqlText.Part statement : SqlText.split(script, Integer.MAX_VALUE)) {
                 Optional<StatementError> error = session.attempt(statement.sql());
@@ -63,6 +77,9 @@ final class PreparationSteps {
         });
         if (!database.column("SELECT 1 FROM pg_prepared_xacts LIMIT 1").isEmpty()) {
             throw new SealRefusedException(name + " leaves a prepared transaction: add COMMIT PREPARED", false);
+        }
+        for (String resume : resumePublications) {
+            database.execute(resume);
         }
         Cleanup.run(database, true);
     }

@@ -93,7 +93,7 @@ refuse(void)
         errmsg_internal("the database has reached its storage limit: it has %.1f MB, and max_storage_bytes is %.1f MB",
                         (double) size() / MB, (double) limits->storage_bytes / MB);
         errhint("Free space with DROP, TRUNCATE, or DELETE and then VACUUM, or have max_storage_bytes raised. "
-                "VACUUM also frees the space of a write that has failed.");
+                "VACUUM also frees the space of a write that has failed. If that is not enough, use VACUUM FULL.");
         errfinish(__FILE__, __LINE__, __func__);
     }
 }

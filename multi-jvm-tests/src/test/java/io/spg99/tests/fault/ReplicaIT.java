@@ -325,6 +325,12 @@ class ReplicaIT {
             database.execute("BEGIN; INSERT INTO prepared VALUES (1); PREPARE TRANSACTION 'p" + round + "'");
             database.stop();
         }
+        try (ReadSession session = new ReadSession(database)) {
+            session.awaitReplica(any -> true);
+        }
+        // The candidate of a handoff is a hot standby too.
+        database.scale("L2");
+        database.awaitProfile("L2");
         Server server = awaitReplica();
         database.execute("COMMIT PREPARED 'p0'", "ROLLBACK PREPARED 'p1'");
         try (ReadSession session = new ReadSession(database)) {

@@ -64,6 +64,9 @@ final class BranchCommands {
         }
         Json dsn = made.get("dsn");
         made.fields().keySet().removeAll(LOGIN_FIELDS);
+        if (!isCreated(made)) {
+            OperationCommands.awaitSuccess(call, name.toString(), made);
+        }
         Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
         String done = existing.isPresent() && !call.has("--reset")
                 ? name + " already exists, and keeps its data"

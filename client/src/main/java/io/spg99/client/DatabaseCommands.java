@@ -59,6 +59,7 @@ final class DatabaseCommands {
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
+                        .option("-y, --yes", "Do not ask before --postgres-build drops replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",

@@ -49,6 +49,7 @@ final class IntegrityCommands {
         String path = call.has(SYSTEM) ? "/v2/system-database" : call.database().path();
         String name = call.has(SYSTEM) ? "the system database" : call.database().toString();
         Json accepted = call.api().post(path + "/" + action, Json.object());
+        OperationCommands.awaitEnd(call, name, accepted);
         Json report = Watch.until(
                         call,
                         name,

@@ -43,6 +43,7 @@ public final class Main {
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),
                         PointCommands.all().stream(),
+                        Stream.of(OperationCommands.list()),
                         TimelineCommands.all().stream(),
                         Stream.of(ApplyCommand.command(), McpCommand.command()),
                         ProfileCommands.all().stream(),

@@ -43,6 +43,7 @@ final class PointCommands {
         Json point = call.api().post(listPath(call), body);
         String name = point.get("name").text();
         if (!isReady(point)) {
+            OperationCommands.awaitSuccess(call, call.database().toString(), point);
             point = Watch.until(
                             call,
                             name,

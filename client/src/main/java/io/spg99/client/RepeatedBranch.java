@@ -37,7 +37,7 @@ final class RepeatedBranch {
         if (parent.isEmpty() || parent.get().get("id").equals(existing.get("parent_id"))) {
             Json accepted =
                     call.api().post(name.path() + "/restore", Json.object().with("from", from));
-            RestoreCommands.await(call, name, existing, accepted);
+            OperationCommands.sayLosses(call, RestoreCommands.await(call, name, existing, accepted));
         }
     }
 }

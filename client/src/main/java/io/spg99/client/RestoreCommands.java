@@ -4,6 +4,8 @@ import io.spg99.settings.Durations;
 import java.net.HttpURLConnection;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** {@code spg99 db restore} and {@code db reset}. Both replace the contents of a database, and keep its DSN. */
@@ -128,11 +130,20 @@ final class RestoreCommands {
         DatabaseName name = call.database();
         String build = call.value("--postgres-build").orElseThrow();
         Json before = read(call);
+        // A script that ran before this question existed has no --yes, so only a terminal is asked.
+        if (call.caller().terminal().isPresent()
+                && !before.get("postgres_build").text().equals(build)) {
+            String losses = OperationCommands.expectedLosses(call, "build_change");
+            if (!losses.isEmpty()) {
+                call.confirm("Move %s to the build %s?%s".formatted(name, build, losses));
+            }
+        }
         Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
         if (after.get("restoring").isTrue()) {
             after = await(call, name, before, after);
         }
         call.caller().say("%s runs on the PostgreSQL build %s.".formatted(name, build));
+        OperationCommands.sayLosses(call, after);
         DatabaseSummary.print(call.output(), after);
     }
 
@@ -161,11 +172,16 @@ final class RestoreCommands {
     private static void replace(Call call, Json before, Kind kind, Function<Json, String> target, Json body) {
         DatabaseName name = call.database();
         String undo = howToUndo(name, before);
-        call.confirm("%s %s on %s %s? Its open transactions can fail. %s %s"
-                .formatted(kind.verb, name, call.api().server().url(), target.apply(Json.NULL), kind.roles, undo));
+        String losses = call.has("--yes")
+                ? ""
+                : OperationCommands.expectedLosses(call, kind.name().toLowerCase(Locale.ROOT));
+        call.confirm("%s %s on %s %s? Its open transactions can fail.%s %s %s"
+                .formatted(
+                        kind.verb, name, call.api().server().url(), target.apply(Json.NULL), losses, kind.roles, undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, name, before, accepted);
         call.caller().say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
+        OperationCommands.sayLosses(call, after);
         BroughtBack.sentences(after).forEach(call.caller()::say);
         DatabaseSummary.print(
                 call.output(), after.with("at", accepted.get("at")).with("at_lsn", accepted.get("at_lsn")));
@@ -180,7 +196,15 @@ final class RestoreCommands {
                 .formatted(name, isShorter ? UNDO_TIME.toMinutes() + "m" : retention);
     }
 
+    /** Returns the database after its restore or move, with the operation's ID and losses if the server records them. */
     static Json await(Call call, DatabaseName name, Json before, Json accepted) {
+        Optional<Json> operation = OperationCommands.awaitSuccess(call, name.toString(), accepted);
+        if (operation.isPresent()) {
+            return call.api()
+                    .get(name.path())
+                    .with("operation_id", operation.get().get("id"))
+                    .with("losses", operation.get().get("losses"));
+        }
         return Watch.until(
                         call,
                         name.toString(),

@@ -36,6 +36,8 @@ class BranchKeyIT {
 
     /** The operations that admit a branch key. Every other one in openapi.json must refuse it. */
     private static final Set<String> ALLOWED = Set.of(
+            "getOperation",
+            "listLosses",
             "listTenants",
             "getKey",
             "listDatabases",
@@ -178,6 +180,8 @@ class BranchKeyIT {
         String early = branch(ci, "early", FROM_MAIN).path("pg_password").asText();
         sql("early", user, early, "ALTER USER app PASSWORD 'own'");
         String lsn = asOwner("main", "SELECT pg_current_wal_lsn()");
+        String unmasked =
+                admin.get(dbs + "/early/history").body().path("latest_lsn").asText();
 
         assertEquals("[\"early\"]", require("masked").path("outdated_branches").toString());
         assertWrongPassword("early", user, early);
@@ -188,6 +192,16 @@ class BranchKeyIT {
         assertEquals("masked", sql("early", user, early, EMAIL));
         assertEquals("app", sql("early", "app." + user, "own", "SELECT current_user"));
         expect(403, ci, "POST", dbs + "/early/restore", "{'at':'" + lsn + "'}");
+        expect(409, admin, "POST", dbs + "/early/restore", "{'at':'" + unmasked + "'}");
+        assertTrue(expect(
+                        409,
+                        admin,
+                        "POST",
+                        dbs + "/early/table-restores",
+                        "{'table':'customer','at':'" + unmasked + "'}")
+                .path("message")
+                .asText()
+                .contains("before the branch was masked"));
         for (String more : List.of("'at':'" + lsn + "'", "'keep_passwords':true")) {
             String from = "{'from':{'database':'main'," + more + "}}";
             expect(403, ci, "PUT", dbs + "/other", from);

@@ -90,6 +90,7 @@ class ClientIT {
             "db verify T/shop O",
             "db repair T/shop O",
             "db damage O",
+            "operations T/shop O",
             "db stop T/shop --wait O",
             "db delete T/shop --yes --wait O",
             "tenant delete T --cascade --yes O");

@@ -279,10 +279,13 @@ class PostgresBuildsIT {
         sql("busy", "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'open'");
         assertContains(refusal("busy", BUNDLED), "prepared transactions would block the rebuilding of indexes (open)");
         sql("busy", "ROLLBACK PREPARED 'open'");
+        assertContains(describe("busy").path("last_error").asText(), "prepared transactions");
         sql("busy", """
                 CREATE SUBSCRIPTION feed CONNECTION 'host=127.0.0.1 port=%d dbname=d user=u password=p'
                 PUBLICATION p WITH (connect = false)""".formatted(ReservedPorts.next()));
+        long generation = describe("busy").path("generation").asLong();
         assertContains(refusal("busy", BUNDLED), "subscriptions (feed)");
+        assertEquals(generation, describe("busy").path("generation").asLong(), "the writer was not disturbed");
     }
 
     @Test
@@ -395,7 +398,7 @@ class PostgresBuildsIT {
         assertEquals(build, after.path("postgres_build").asText(), after::toString);
     }
 
-    /** A refusal that takes longer than the request is in {@code last_error}. */
+    /** A refusal that takes longer than the request is in the operation's record. */
     private static String refusal(String database, String build) {
         String before = buildOf(database);
         ApiClient.Answer answer = patch(database, build);
@@ -403,7 +406,12 @@ class PostgresBuildsIT {
         assertEquals(before, after.path("postgres_build").asText());
         return answer.status() == 409
                 ? answer.body().toString()
-                : after.path("last_error").asText();
+                : dev.api()
+                        .get("/v2/operations/"
+                                + answer.body().path("operation_id").asText())
+                        .body()
+                        .path("error")
+                        .asText();
     }
 
     private static ApiClient.Answer patch(String database, String build) {

@@ -13,6 +13,7 @@ import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** The history work of this node's Pageserver. */
 record PageserverHistory(
@@ -32,7 +34,8 @@ record PageserverHistory(
         CommitReader reader,
         RedoWorker redo,
         HistoryGate gate,
-        PageserverInspections inspections)
+        PageserverInspections inspections,
+        PostgresBuilds installed)
         implements HistoryWork {
 
     @Override
@@ -67,6 +70,12 @@ record PageserverHistory(
     @Override
     public Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
         return Optional.of(reader.earliest(base, since));
+    }
+
+    @Override
+    public Optional<Set<String>> builds() {
+        installed.refresh();
+        return Optional.of(installed.names());
     }
 
     @Override

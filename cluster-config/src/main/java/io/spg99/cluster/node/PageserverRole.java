@@ -115,7 +115,15 @@ final class PageserverRole {
                 inspector, new SystemRecordCheck(storage.objects(), system, system.recovery()));
         node.spawn(
                 HistoryService.create(new PageserverHistory(
-                        uploader, sealer, collector, deletion, new CommitReader(objects), worker, gate, inspections)),
+                        uploader,
+                        sealer,
+                        collector,
+                        deletion,
+                        new CommitReader(objects),
+                        worker,
+                        gate,
+                        inspections,
+                        storage.builds())),
                 "history");
         node.spawn(
                 BucketService.create(

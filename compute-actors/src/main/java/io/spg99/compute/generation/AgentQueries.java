@@ -148,7 +148,8 @@ final class AgentQueries {
                 disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
             }
             LoginReader.Batch batch = LoginReader.read(connection, run.pgdata(spec), from);
-            return new StepResult.LoginsRead(batch, Subscriptions.runIfEnabled(connection));
+            return new StepResult.LoginsRead(
+                    batch, Subscriptions.runIfEnabled(connection), Subscriptions.attached(connection));
         }
     }
 

@@ -425,7 +425,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onLoginsRead(StepResult.LoginsRead read) {
         deferredTasks.onLoginStepEnded();
-        logins.onRead(read.batch(), read.subscribed());
+        logins.onRead(read.batch(), read.subscribed(), read.subscriptions());
     }
 
     private void onLoginStepFailed(String reason) {

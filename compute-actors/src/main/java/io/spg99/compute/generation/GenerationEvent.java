@@ -145,12 +145,25 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param batch counts from 1; it is 0 if the sender is of the previous release
      * @param subscribed whether the database has an enabled subscription
+     * @param subscriptions the names of those that have a source; an earlier release sends none
      */
-    record Logins(int generation, List<Login> logins, LoginScope scope, long batch, boolean subscribed)
+    record Logins(
+            int generation,
+            List<Login> logins,
+            LoginScope scope,
+            long batch,
+            boolean subscribed,
+            List<String> subscriptions)
             implements GenerationEvent {
         public Logins {
             logins = List.copyOf(logins);
             scope = Objects.requireNonNullElse(scope, LoginScope.ALL);
+            subscriptions = List.copyOf(Objects.requireNonNullElse(subscriptions, List.of()));
+        }
+
+        /** The subscriptions are not named. */
+        public Logins(int generation, List<Login> logins, LoginScope scope, long batch, boolean subscribed) {
+            this(generation, logins, scope, batch, subscribed, List.of());
         }
 
         /** Of a database without subscriptions. */

@@ -5,6 +5,7 @@ import io.spg99.compute.generation.LoginReader.Batch;
 import io.spg99.compute.generation.LoginReader.Position;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -84,7 +85,7 @@ final class LoginSync {
         sync();
     }
 
-    void onRead(Batch batch, boolean subscribed) {
+    void onRead(Batch batch, boolean subscribed, List<String> subscriptions) {
         if (context.isEnding()) {
             return;
         }
@@ -96,7 +97,7 @@ final class LoginSync {
         batches++;
         context.owner()
                 .tell(new GenerationEvent.Logins(
-                        spec.generation(), batch.logins(), batch.scope(), batches, subscribed));
+                        spec.generation(), batch.logins(), batch.scope(), batches, subscribed, subscriptions));
         context.timers().startSingleTimer(Timer.SYNC_LOGINS, ANSWER_LIMIT);
     }
 

@@ -4,6 +4,7 @@ import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 
 /** How a {@link Step} has ended. Every step that is started ends with exactly one result. */
@@ -28,7 +29,7 @@ sealed interface StepResult {
     record StatementsPolled(AgentQueries.Statements statements) implements StepResult {}
 
     /** @param subscribed whether a subscription is enabled */
-    record LoginsRead(LoginReader.Batch batch, boolean subscribed) implements StepResult {}
+    record LoginsRead(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) implements StepResult {}
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements StepResult {}
 

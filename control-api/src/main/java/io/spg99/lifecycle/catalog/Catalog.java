@@ -227,6 +227,10 @@ public final class Catalog implements AutoCloseable {
         return new TableRestoreRows(sql);
     }
 
+    public OperationRows operations() {
+        return new OperationRows(sql);
+    }
+
     public IntegrityRows integrity() {
         return integrity;
     }

@@ -6,11 +6,13 @@ import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
+import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.OperationReport;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -41,7 +43,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     private final StatementRows statements;
     private final Batches<Projection> projections;
 
-    private record Projection(DatabaseView view, long sequence) {}
+    private record Projection(DatabaseView view, long sequence, OperationReport operations) {}
 
     DatabaseRows(
             Sql sql,
@@ -148,6 +150,18 @@ public final class DatabaseRows implements DatabaseCatalog {
                     }
                 })
                 .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    /** Returns why the plan allows no further database, if that is so. The insertion of one checks this again. */
+    public CompletionStage<Optional<String>> whyNoRoom() {
+        return sql.transaction(connection -> {
+            try {
+                Plan.checkRoom(connection, "database");
+                return Optional.empty();
+            } catch (CatalogLimit limit) {
+                return Optional.ofNullable(limit.getMessage());
+            }
+        });
     }
 
     public static CatalogConflict nameTaken(String name) {
@@ -297,6 +311,8 @@ public final class DatabaseRows implements DatabaseCatalog {
                         UNION ALL
                         SELECT id FROM catalog.database WHERE view ->> 'name' <> name
                         UNION ALL
+                        SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
+                        UNION ALL
                         SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
                         WHERE going.deleting)
                     ORDER BY d.id LIMIT ?""")) {
@@ -363,7 +379,20 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> project(DatabaseView view, long sequence) {
-        return projections.add(new Projection(view, sequence));
+        return project(view, sequence, OperationReport.NONE);
+    }
+
+    @Override
+    public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
+        return projections.add(new Projection(view, sequence, operations));
+    }
+
+    /** Stores what an actor has answered, so that the caller's next request finds it. */
+    public CompletionStage<Done> project(DatabaseReply.Accepted accepted) {
+        return project(
+                accepted.view(),
+                accepted.sequence(),
+                new OperationReport(accepted.operation().stream().toList(), Optional.empty()));
     }
 
     private static void project(Connection connection, List<Projection> batch) throws SQLException {
@@ -381,6 +410,9 @@ public final class DatabaseRows implements DatabaseCatalog {
                 update.addBatch();
             }
             update.executeBatch();
+        }
+        for (Projection one : batch) {
+            OperationRows.project(connection, one.view().id(), one.sequence(), one.operations());
         }
     }
 
@@ -442,6 +474,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                             if (rows.next()) {
                                 Tenants.removeIfEmpty(connection, rows.getString(1));
                                 UsageRows.end(connection, databaseId, clock.instant());
+                                OperationRows.cancelAll(connection, databaseId);
                             }
                         }
                         return Done.getInstance();

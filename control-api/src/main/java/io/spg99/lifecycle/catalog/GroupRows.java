@@ -31,7 +31,7 @@ public final class GroupRows {
     }
 
     /** The expression of the index in {@code groups.sql}. */
-    private static final String GROUP = "catalog.group_of(coalesce(d.view ->> 'timeline_id', d.spec ->> 'timelineId'))";
+    static final String GROUP = "catalog.group_of(coalesce(d.view ->> 'timeline_id', d.spec ->> 'timelineId'))";
 
     private final Sql sql;
 

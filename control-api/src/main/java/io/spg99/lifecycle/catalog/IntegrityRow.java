@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param requested what a user has asked for, until it has ended
  * @param checkedAt when the check began that made the report
  * @param error why the last check could not be completed
+ * @param operationId the record of the request
  */
 public record IntegrityRow(
         TimelineOwner database,
@@ -19,4 +20,17 @@ public record IntegrityRow(
         Optional<Instant> checkedAt,
         Optional<Mode> checkedBy,
         Optional<IntegrityReport> report,
-        Optional<String> error) {}
+        Optional<String> error,
+        Optional<String> operationId) {
+
+    /** The request, if there is one, has no record. */
+    public IntegrityRow(
+            TimelineOwner database,
+            Optional<Mode> requested,
+            Optional<Instant> checkedAt,
+            Optional<Mode> checkedBy,
+            Optional<IntegrityReport> report,
+            Optional<String> error) {
+        this(database, requested, checkedAt, checkedBy, report, error, Optional.empty());
+    }
+}

@@ -1,29 +1,31 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.storage.history.Inspection.Mode;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.IntegrityReport;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The results of verifications, and the queue of those that are due or requested. A control node claims work for a
- * short time and renews the claim, so another node continues after it has failed.
+ * The results of verifications, and the queue of those that are due. A request is a running {@linkplain OperationRows
+ * record}. A control node claims work for a short time and renews the claim, so another node continues after it has
+ * failed.
  */
 public final class IntegrityRows {
 
@@ -33,12 +35,21 @@ public final class IntegrityRows {
     /** A node must renew its claims well within this time. */
     public static final Duration CLAIM = Duration.ofMinutes(2);
 
-    private static final String NAMES = "coalesce(t.name, 'spg99') AS tenant, coalesce(d.name, 'spg99') AS name";
+    /** The control nodes of earlier releases keep their requests in {@code integrity.requested}. */
+    private static final String COLUMNS = """
+            SELECT i.*, coalesce(t.name, 'spg99') AS tenant, coalesce(d.name, 'spg99') AS name,
+                   coalesce(upper(o.kind), i.requested) AS mode, o.id AS operation_id, o.started_at
+            """;
 
     private static final String JOINED = """
              catalog.integrity i LEFT JOIN catalog.database d ON d.id = i.listed_id
             LEFT JOIN catalog.tenant t ON t.id = d.tenant_id
+            LEFT JOIN catalog.operation o ON o.database_id = i.database_id AND o.state = 'running' AND o.kind IN ('verify', 'repair')
             """;
+
+    /** Selects the record of a claim. */
+    private static final String OF_CLAIM =
+            " WHERE state = 'running' AND database_id = ? AND kind = ? AND started_at = ?";
 
     /** @param requestedAt tells this request from a later one; for a scrub it is the time of the claim */
     public record Claim(TimelineOwner database, Mode mode, Instant requestedAt, Instant claimedAt) {}
@@ -61,16 +72,47 @@ public final class IntegrityRows {
     public CompletionStage<IntegrityRow> request(TimelineOwner database, Mode mode) {
         Instant now = now();
         return sql.transaction(connection -> {
+                    // The row's lock orders the requests for one database.
                     update(connection, """
-                            INSERT INTO catalog.integrity AS i (database_id, due_at, requested, requested_at)
-                            SELECT id, ?, ?, ? FROM (SELECT ?::text AS id) wanted
+                            INSERT INTO catalog.integrity AS i (database_id, due_at)
+                            SELECT id, ? FROM (SELECT ?::text AS id) wanted
                             WHERE id = 'system' OR id IN (SELECT id FROM catalog.database)
-                            ON CONFLICT (database_id) DO UPDATE
-                            SET requested = excluded.requested, requested_at = excluded.requested_at, claimed_until = NULL
-                            WHERE i.requested IS NULL OR (i.requested = 'VERIFY' AND excluded.requested = 'REPAIR')""", now.plus(CLAIM), mode.name(), now, database.databaseId());
+                            ON CONFLICT (database_id) DO UPDATE SET due_at = i.due_at""", now.plus(CLAIM), database.databaseId());
+                    begin(connection, database.databaseId(), mode, now);
                     return find(connection, database);
                 })
                 .whenComplete((row, failure) -> onRequest.run());
+    }
+
+    private static void begin(Connection connection, String databaseId, Mode mode, Instant at) throws SQLException {
+        if (mode == Mode.REPAIR) {
+            update(connection, """
+                    UPDATE catalog.operation SET state = 'cancelled', progress = NULL, error = 'a repair has replaced it', ended_at = ?
+                    WHERE database_id = ? AND state = 'running' AND kind = 'verify'""", at, databaseId);
+        }
+        update(connection, """
+                INSERT INTO catalog.operation (kind, tenant_id, tenant, database_id, database, progress, started_at)
+                SELECT ?, t.id, t.name, i.database_id, d.name, 'waiting for a control node', ? FROM""" + JOINED + "WHERE i.database_id = ? AND o.id IS NULL", mode.word(), at, databaseId);
+        OperationRows.forgetOld(connection);
+    }
+
+    /** Takes over the requests that a control node of an earlier release has left. */
+    private static void adoptRequests(Connection connection, Instant now) throws SQLException {
+        for (Claim left : query(
+                connection,
+                COLUMNS + " FROM" + JOINED + """
+                WHERE requested IS NOT NULL AND coalesce(claimed_until, requested_at + ? * interval '1 second') < ?
+                FOR UPDATE OF i SKIP LOCKED""",
+                row -> new Claim(owner(row), Mode.valueOf(row.getString("requested")), now, now),
+                CLAIM.toSeconds(),
+                now)) {
+            String id = left.database().databaseId();
+            update(
+                    connection,
+                    "UPDATE catalog.integrity SET requested = NULL, requested_at = NULL, claimed_until = NULL WHERE database_id = ?",
+                    id);
+            begin(connection, id, left.mode(), now);
+        }
     }
 
     public CompletionStage<IntegrityRow> of(TimelineOwner database) {
@@ -80,7 +122,7 @@ public final class IntegrityRows {
     private static IntegrityRow find(Connection connection, TimelineOwner database) throws SQLException {
         return query(
                         connection,
-                        "SELECT i.*, " + NAMES + " FROM" + JOINED + "WHERE database_id = ?",
+                        COLUMNS + " FROM" + JOINED + "WHERE i.database_id = ?",
                         IntegrityRows::row,
                         database.databaseId())
                 .stream()
@@ -101,7 +143,7 @@ public final class IntegrityRows {
         return sql.transaction(connection -> new Page<>(
                 query(
                         connection,
-                        "SELECT i.*, " + NAMES + damaged + " ORDER BY t.name NULLS FIRST, d.name LIMIT ? OFFSET ?",
+                        COLUMNS + damaged + " ORDER BY t.name NULLS FIRST, d.name LIMIT ? OFFSET ?",
                         IntegrityRows::row,
                         tenant,
                         tenant,
@@ -114,19 +156,23 @@ public final class IntegrityRows {
     /** Claims the oldest request that no node is working on. */
     public CompletionStage<Optional<Claim>> claimRequested() {
         Instant now = now();
-        return sql.transaction(connection -> claim(
-                connection,
-                query(
-                        connection,
-                        "SELECT i.*, " + NAMES + " FROM" + JOINED + """
-                WHERE requested IS NOT NULL AND (claimed_until IS NULL OR claimed_until < ?)
-                ORDER BY requested_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED""",
-                        row -> new Claim(
-                                owner(row),
-                                Mode.valueOf(row.getString("requested")),
-                                row.getTimestamp("requested_at").toInstant(),
-                                now),
-                        now)));
+        return sql.transaction(connection -> {
+            adoptRequests(connection, now);
+            return claim(
+                    connection,
+                    query(
+                            connection,
+                            """
+                    SELECT database_id, coalesce(tenant, 'spg99') AS tenant, coalesce(database, 'spg99') AS name, kind, started_at
+                    FROM catalog.operation WHERE state = 'running' AND kind IN ('verify', 'repair') AND (heard_at IS NULL OR heard_at < ?)
+                    ORDER BY started_at LIMIT 1 FOR UPDATE SKIP LOCKED""",
+                            row -> new Claim(
+                                    owner(row),
+                                    Mode.valueOf(row.getString("kind").toUpperCase(Locale.ROOT)),
+                                    row.getTimestamp("started_at").toInstant(),
+                                    now),
+                            now.minus(CLAIM)));
+        });
     }
 
     /** Claims the database that has been due for longest. A database is first due one interval after its creation. */
@@ -143,8 +189,8 @@ public final class IntegrityRows {
                     connection,
                     query(
                             connection,
-                            "SELECT i.*, " + NAMES + " FROM" + JOINED
-                                    + "WHERE due_at <= ? AND requested IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
+                            COLUMNS + " FROM" + JOINED
+                                    + "WHERE due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
                             row -> new Claim(owner(row), Mode.SCRUB, now, now),
                             now));
         });
@@ -177,17 +223,21 @@ public final class IntegrityRows {
         } else {
             update(
                     connection,
-                    "UPDATE catalog.integrity SET claimed_until = ? WHERE database_id = ? AND requested_at = ?",
-                    until,
+                    "UPDATE catalog.operation SET heard_at = ?, progress = 'reading the stored objects'" + OF_CLAIM,
+                    now(),
                     id,
+                    claim.mode().word(),
                     claim.requestedAt());
         }
     }
 
     /** Stores a report. That of a scrub is dropped if a check that began later has ended first. */
     public CompletionStage<Done> complete(Claim claim, IntegrityReport report, Duration nextAfter) {
+        Optional<String> error = Optional.of("damaged objects are left: " + report.damaged())
+                .filter(text -> claim.mode() == Mode.REPAIR && report.damaged() > 0);
         return end(
                 claim,
+                error,
                 """
                 UPDATE catalog.integrity SET checked_at = ?, checked_by = ?, damaged = ?, report = ?::jsonb, error = NULL, due_at = ?
                 WHERE database_id = ? AND (? OR checked_at IS NULL OR checked_at < ?)""",
@@ -205,18 +255,25 @@ public final class IntegrityRows {
     public CompletionStage<Done> fail(Claim claim, String error, Duration nextAfter) {
         return end(
                 claim,
+                Optional.of(error),
                 "UPDATE catalog.integrity SET error = ?, due_at = ? WHERE database_id = ?",
                 error,
                 now().plus(nextAfter),
                 claim.database().databaseId());
     }
 
-    private CompletionStage<Done> end(Claim claim, String statement, Object... values) {
+    private CompletionStage<Done> end(Claim claim, Optional<String> error, String statement, Object... values) {
         return sql.transaction(connection -> {
             update(connection, statement, values);
-            update(connection, """
-                    UPDATE catalog.integrity SET requested = NULL, requested_at = NULL, claimed_until = NULL
-                    WHERE database_id = ? AND requested = ? AND requested_at = ?""", claim.database().databaseId(), claim.mode().name(), claim.requestedAt());
+            update(
+                    connection,
+                    "UPDATE catalog.operation SET state = ?, error = ?, progress = NULL, ended_at = ?" + OF_CLAIM,
+                    (error.isPresent() ? LongOperation.State.FAILED : LongOperation.State.SUCCEEDED).word(),
+                    error.orElse(null),
+                    now(),
+                    claim.database().databaseId(),
+                    claim.mode().word(),
+                    claim.requestedAt());
             return Done.getInstance();
         });
     }
@@ -245,43 +302,12 @@ public final class IntegrityRows {
     private static IntegrityRow row(ResultSet row) throws SQLException {
         return new IntegrityRow(
                 owner(row),
-                Optional.ofNullable(row.getString("requested")).map(Mode::valueOf),
+                Optional.ofNullable(row.getString("mode")).map(Mode::valueOf),
                 Optional.ofNullable(row.getTimestamp("checked_at")).map(Timestamp::toInstant),
                 Optional.ofNullable(row.getString("checked_by")).map(Mode::valueOf),
                 Optional.ofNullable(row.getString("report"))
                         .map(json -> DatabaseRows.read(json, IntegrityReport.class)),
-                Optional.ofNullable(row.getString("error")));
-    }
-
-    @FunctionalInterface
-    private interface Reader<T> {
-        T read(ResultSet row) throws SQLException;
-    }
-
-    private static <T> List<T> query(Connection connection, String text, Reader<T> reader, @Nullable Object... values)
-            throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(text)) {
-            bind(statement, values);
-            List<T> found = new ArrayList<>();
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    found.add(reader.read(rows));
-                }
-            }
-            return found;
-        }
-    }
-
-    private static void update(Connection connection, String text, Object... values) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(text)) {
-            bind(statement, values);
-            statement.executeUpdate();
-        }
-    }
-
-    private static void bind(PreparedStatement statement, @Nullable Object... values) throws SQLException {
-        for (int i = 0; i < values.length; i++) {
-            statement.setObject(i + 1, values[i] instanceof Instant time ? time.atOffset(ZoneOffset.UTC) : values[i]);
-        }
+                Optional.ofNullable(row.getString("error")),
+                Optional.ofNullable(row.getString("operation_id")));
     }
 }

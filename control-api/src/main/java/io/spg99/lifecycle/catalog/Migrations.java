@@ -83,6 +83,7 @@ final class Migrations {
                     statement.execute(script("imports.sql"));
                     statement.execute(script("audit.sql"));
                     statement.execute(script("sql-databases.sql"));
+                    statement.execute(script("operations.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

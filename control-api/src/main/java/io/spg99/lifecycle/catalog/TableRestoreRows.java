@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -9,20 +10,32 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** The status of table restores, so that every control node can tell it. Times are those of the catalog's server. */
+/** Keeps the status of a table restore in its {@linkplain OperationRows record}. Times are those of the catalog's server. */
 public final class TableRestoreRows {
+
+    static final String SILENT =
+            "the node that ran the restore no longer reports: if the new table exists, it is complete";
 
     /** A late heartbeat must not replace the outcome. */
     private static final String WRITE = """
-            INSERT INTO catalog.table_restore AS known SELECT ?, id, ?::jsonb, now() FROM catalog.database WHERE id = ?
-            ON CONFLICT (id) DO UPDATE SET view = excluded.view, updated_at = now()
-            WHERE known.view ->> 'state' = 'running';
-            DELETE FROM catalog.table_restore WHERE updated_at < now() - interval '1 day'""";
+            INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
+                progress, error, details, heard_at, ended_at)
+            SELECT details ->> 'id', 'table_restore', outcome, t.id, t.name, d.id, d.name, details ->> 'table',
+                   CASE outcome WHEN 'running' THEN 'copying from the temporary branch ' || (details ->> 'branch') END,
+                   details ->> 'error', details, now(), CASE WHEN outcome <> 'running' THEN now() END
+            FROM (SELECT ?::jsonb AS details, ?::text AS outcome) reported,
+                 catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+            WHERE d.id = ?
+            ON CONFLICT (id) DO UPDATE SET state = excluded.state, progress = excluded.progress, error = excluded.error,
+                details = excluded.details, heard_at = now(), ended_at = excluded.ended_at
+            WHERE known.state = 'running'""";
 
-    /** No node could write while the catalog was down. */
+    /** The control nodes of earlier releases write {@code table_restore}. No node could write while the catalog was down. */
     private static final String READ = """
-            SELECT view, greatest(updated_at, pg_postmaster_start_time()) < now() - ? * interval '1 second'
-            FROM catalog.table_restore WHERE id = ? AND database_id = ?""";
+            SELECT details, greatest(heard_at, pg_postmaster_start_time()) < now() - ? * interval '1 second'
+            FROM (SELECT id, database_id, details, heard_at FROM catalog.operation WHERE kind = 'table_restore'
+                  UNION ALL SELECT id, database_id, view, updated_at FROM catalog.table_restore) known
+            WHERE id = ? AND database_id = ?""";
 
     private final Sql sql;
 
@@ -31,14 +44,12 @@ public final class TableRestoreRows {
     }
 
     public CompletionStage<Done> write(String databaseId, TableRestore restore) {
+        LongOperation.State outcome = restore.state().equals(TableRestore.RUNNING)
+                ? LongOperation.State.RUNNING
+                : restore.result().isPresent() ? LongOperation.State.SUCCEEDED : LongOperation.State.FAILED;
         return sql.transaction(connection -> {
-            try (PreparedStatement write = connection.prepareStatement(WRITE)) {
-                write.setString(1, restore.id());
-                write.setString(2, Json.MAPPER.valueToTree(restore).toString());
-                write.setString(3, databaseId);
-                write.execute();
-                return Done.getInstance();
-            }
+            Queries.update(connection, WRITE, Json.MAPPER.valueToTree(restore).toString(), outcome.word(), databaseId);
+            return Done.getInstance();
         });
     }
 
@@ -59,9 +70,7 @@ public final class TableRestoreRows {
     private static TableRestore read(ResultSet row) throws SQLException {
         TableRestore stored = DatabaseRows.read(row.getString(1), TableRestore.class);
         return stored.state().equals(TableRestore.RUNNING) && row.getBoolean(2)
-                ? stored.ended(
-                        TableRestore.INTERRUPTED,
-                        "the node that ran the restore no longer reports: if the new table exists, it is complete")
+                ? stored.ended(TableRestore.INTERRUPTED, SILENT)
                 : stored;
     }
 }

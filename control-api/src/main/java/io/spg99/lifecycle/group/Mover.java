@@ -3,7 +3,13 @@ package io.spg99.lifecycle.group;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Preflight;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -25,21 +31,32 @@ public final class Mover {
             return histories.move(databaseId, move);
         }
         if (!watch.see(move.from()).hasQuorum()) {
-            return refuse("a move needs two Safekeepers of group %s, which has the last commits: start them again%s"
-                    .formatted(
-                            move.from(),
-                            move.from().isFirst()
-                                    ? ""
-                                    : ", or run 'spg99 groups recover " + move.from() + "' if they are lost"));
+            return unlessRefused(databaseId, move, List.of(new Fact.GroupDown(move.from())));
         }
         return catalog.imports()
                 .of(databaseId)
                 .thenCompose(mark -> mark.isPresent()
-                        ? refuse("the database has an unfinished import: complete it first, or delete the database")
-                        : histories.move(databaseId, move));
+                        ? catalog.databases()
+                                .names(List.of(databaseId))
+                                .thenApply(names -> List.<Fact>of(
+                                        new Fact.UnfinishedImport(names.getOrDefault(databaseId, databaseId))))
+                        : archive(databaseId))
+                .thenCompose(facts -> unlessRefused(databaseId, move, facts));
     }
 
-    private static CompletionStage<DatabaseReply> refuse(String reason) {
-        return CompletableFuture.completedStage(new DatabaseReply.Conflict(reason));
+    /** Locating the present archives the WAL, and so shows that the bucket takes it before the writer is stopped. */
+    private CompletionStage<List<Fact>> archive(String databaseId) {
+        return histories
+                .locate(databaseId, Moment.NOW)
+                .thenApply(reply -> reply instanceof HistoryReply.Unavailable later
+                        ? List.of(new Fact.BucketAway(later.message()))
+                        : List.of());
+    }
+
+    private CompletionStage<DatabaseReply> unlessRefused(String databaseId, GroupMove move, List<Fact> facts) {
+        return Preflight.check(Action.MOVE, facts)
+                .obstacle()
+                .map(obstacle -> CompletableFuture.completedStage(DatabaseReply.of(obstacle)))
+                .orElseGet(() -> histories.move(databaseId, move));
     }
 }

@@ -17,7 +17,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 final class ActivityRoutes {
 
-    private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state", "slot");
+    private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state", "slot", "loss");
 
     private final EventRows events;
 
@@ -35,18 +35,15 @@ final class ActivityRoutes {
         if (!KINDS.containsAll(kinds)) {
             throw ApiError.badField("kind", "query parameter \"kind\" must be one of " + String.join(", ", KINDS));
         }
-        Optional<String[]> database = request.query("database").map(text -> text.split("/", -1));
-        if (database.filter(parts -> parts.length != 2).isPresent()) {
-            throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
-        }
+        Optional<List<String>> database = database(request);
         int limit = request.limit();
         return events.before(
                         request.number("before", Long.MAX_VALUE, 0, Long.MAX_VALUE),
                         new EventRows.Filter(
                                 request.key().tenantId(),
                                 kinds,
-                                database.map(parts -> parts[0]),
-                                database.map(parts -> parts[1])),
+                                database.map(List::getFirst),
+                                database.map(List::getLast)),
                         limit)
                 .thenApply(rows -> {
                     Map<String, Object> json = new LinkedHashMap<>();
@@ -54,6 +51,15 @@ final class ActivityRoutes {
                     json.put("limit", limit);
                     return Responses.json(StatusCodes.OK, json);
                 });
+    }
+
+    /** Returns the names of the tenant and the database in the query parameter {@code database}. */
+    static Optional<List<String>> database(ApiRequest request) {
+        Optional<List<String>> database = request.query("database").map(text -> List.of(text.split("/", -1)));
+        if (database.filter(parts -> parts.size() != 2).isPresent()) {
+            throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
+        }
+        return database;
     }
 
     private static ObjectNode item(EventRows.Row row) {

@@ -4,8 +4,11 @@ import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule.Trait;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -99,13 +102,16 @@ final class BranchKeyRules {
 
     /** Checks a request for a branch, and returns {@code from} with the required script, if there is one. */
     static CompletionStage<FromField> forBranch(Catalog catalog, ApiKey key, DatabaseRow source, FromField from) {
-        if (!key.isBranchKey()) {
-            return CompletableFuture.completedStage(from);
-        }
-        if (!key.hasParent(source.spec().databaseId())) {
-            throw refusal(key, "copy another database");
-        }
-        return withRequiredScript(catalog, source, from);
+        return key.isBranchKey()
+                ? forKeysBranch(
+                        catalog,
+                        Action.BRANCH,
+                        Checks.ofKey(key),
+                        "",
+                        key.hasParent(source.spec().databaseId()),
+                        source,
+                        from)
+                : CompletableFuture.completedStage(from);
     }
 
     /** The same for a reset. It binds every key, because the holder of the branch key can read the result. */
@@ -116,21 +122,23 @@ final class BranchKeyRules {
         if (sourceId.equals(targetId)) {
             return forBranch(catalog, key, source, from);
         }
-        if (key.isBranchKey()) {
-            return forBranch(catalog, key, source, from)
-                    .thenCompose(checked ->
-                            inheritAddresses(catalog, sourceId, targetId).thenApply(done -> checked));
-        }
-        return catalog.keyBranches().find(targetId).thenCompose(branch -> {
-            if (branch.isEmpty()) {
-                return CompletableFuture.completedStage(from);
-            }
-            if (!branch.get().parentId().equals(sourceId)) {
-                throw ApiError.conflict("\"" + target.spec().name() + "\" belongs to a branch key, so it can be reset"
-                        + " only from its parent: create another branch instead");
-            }
-            return withRequiredScript(catalog, source, from);
-        });
+        List<Fact> rights = Checks.ofKey(key);
+        Checks.require(Action.RESET, rights);
+        return catalog.keyBranches()
+                .find(targetId)
+                .thenCompose(branch -> branch.isEmpty()
+                        ? CompletableFuture.completedStage(from)
+                        : forKeysBranch(
+                                catalog,
+                                Action.RESET,
+                                rights,
+                                target.spec().name(),
+                                branch.get().parentId().equals(sourceId),
+                                source,
+                                from))
+                .thenCompose(checked -> key.isBranchKey()
+                        ? inheritAddresses(catalog, sourceId, targetId).thenApply(done -> checked)
+                        : CompletableFuture.completedStage(checked));
     }
 
     /** A branch from before the parent's list would otherwise show the parent's present rows to any address. */
@@ -142,20 +150,29 @@ final class BranchKeyRules {
                         : catalog.allowedAddresses().set(branchId, allowed));
     }
 
-    private static CompletionStage<FromField> withRequiredScript(Catalog catalog, DatabaseRow parent, FromField from) {
-        if (from.keepPasswords()) {
-            throw ApiError.forbidden(
-                    "the branch of a branch key cannot have its parent's passwords: set new ones in the branch",
-                    Map.of());
-        }
-        return catalog.keyBranches().requiredScript(parent.spec().databaseId()).thenApply(script -> {
-            // An earlier moment can have tables and columns that the script does not know.
-            if (script.isPresent() && !from.moment().equals(Moment.NOW)) {
-                throw ApiError.forbidden(
-                        "\"" + parent.spec().name() + "\" requires a script, so the branch of a branch key can only"
-                                + " copy its present state: leave out field \"" + FromField.AT + "\"",
-                        Map.of());
+    private static CompletionStage<FromField> forKeysBranch(
+            Catalog catalog,
+            Action action,
+            List<Fact> rights,
+            String branch,
+            boolean fromParent,
+            DatabaseRow source,
+            FromField from) {
+        return catalog.keyBranches().requiredScript(source.spec().databaseId()).thenApply(script -> {
+            List<Fact> facts = new ArrayList<>(rights);
+            facts.add(new Fact.KeysBranch(branch));
+            if (!fromParent) {
+                facts.add(Fact.Plain.FOREIGN_SOURCE);
+            } else if (script.isPresent()) {
+                facts.add(new Fact.RequiredScript(source.spec().name()));
             }
+            if (from.keepPasswords()) {
+                facts.add(Fact.Plain.KEEPS_PASSWORDS);
+            }
+            if (!from.moment().equals(Moment.NOW)) {
+                facts.add(Fact.Plain.EARLIER_MOMENT);
+            }
+            Checks.require(action, facts);
             return script.map(from::demanding).orElse(from);
         });
     }

@@ -2,12 +2,12 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.DatabaseSetting;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -43,13 +43,13 @@ final class BuildField {
                 || DatabaseSetting.fieldsAnd().stream().anyMatch(request.body()::has)) {
             throw ApiError.badField(NAME, "a move to another \"" + NAME + "\" must be the only change of its request");
         }
-        KeyRights.require(request.key(), Permission.CAN_DELETE, "a move to another build empties unlogged tables");
+        Checks.require(Action.BUILD_CHANGE, Checks.ofKey(request.key()));
         return build;
     }
 
     /** Locating the present first shows that the history works, before the writer is stopped. */
     CompletionStage<DatabaseReply> move(DatabaseRow database, String build) {
-        return sources.locate(database, Moment.NOW, NAME)
+        return sources.locate(Action.BUILD_CHANGE, database, Moment.NOW, NAME)
                 .thenCompose(source -> catalog.refuseOlderPrograms()
                         .thenCompose(done -> histories.restore(
                                 database.spec().databaseId(), new Copy(source, true, Optional.of(build)))));

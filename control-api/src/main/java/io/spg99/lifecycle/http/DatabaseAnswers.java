@@ -6,8 +6,10 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.settings.DatabaseSetting;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -52,10 +54,7 @@ final class DatabaseAnswers {
      */
     CompletionStage<HttpResponse> of(StatusCode good, DatabaseReply reply, Map<String, ?> more) {
         return switch (reply) {
-            case DatabaseReply.Accepted accepted ->
-                catalog.databases()
-                        .project(accepted.view(), accepted.sequence())
-                        .thenCompose(done -> described(good, accepted.view(), more));
+            case DatabaseReply.Accepted accepted -> accepted(good, accepted, more);
             case DatabaseReply.Described described -> described(good, described.view(), more);
             case DatabaseReply.Conflict conflict ->
                 CompletableFuture.failedStage(ApiError.conflict(conflict.message()));
@@ -63,6 +62,22 @@ final class DatabaseAnswers {
             case DatabaseReply.Unavailable later ->
                 CompletableFuture.failedStage(ApiError.unavailable(later.message()));
         };
+    }
+
+    private CompletionStage<HttpResponse> accepted(
+            StatusCode status, DatabaseReply.Accepted accepted, Map<String, ?> more) {
+        Optional<OperationLog.Begun> begun =
+                accepted.operation().map(operation -> new OperationLog.Begun(operation.id(), operation.losses()));
+        Map<String, Object> fields = new LinkedHashMap<>(more);
+        begun.ifPresent(operation -> {
+            fields.put(OperationRoutes.FIELD, operation.id());
+            fields.put("losses", operation.losses());
+        });
+        return catalog.databases()
+                .project(accepted)
+                .thenCompose(done -> described(status, accepted.view(), fields))
+                .thenApply(response -> begun.map(operation -> response.addAttribute(OperationLog.BEGUN, operation))
+                        .orElse(response));
     }
 
     private CompletionStage<HttpResponse> described(StatusCode status, DatabaseView view, Map<String, ?> more) {

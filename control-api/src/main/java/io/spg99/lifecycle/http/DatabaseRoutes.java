@@ -17,11 +17,13 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.agent.AgentSession;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -185,13 +187,14 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> copy(
             ApiKey key, DatabaseSpec empty, DatabaseRow parent, FromField from, boolean start, List<String> allowed) {
-        return sources.locate(parent, from.moment(), FromField.AT).thenCompose(source -> {
-            Copy copy = from.copyOf(source);
-            return PrepareField.requireSupport(services, copy)
-                    .thenCompose(supported -> addBranch(key, empty.withFrom(copy), allowed, start))
-                    .thenApply(
-                            response -> response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
-        });
+        return sources.locate(Action.BRANCH, parent, from.moment(), FromField.AT)
+                .thenCompose(source -> {
+                    Copy copy = from.copyOf(source);
+                    return PrepareField.requireSupport(services, copy)
+                            .thenCompose(supported -> addBranch(key, empty.withFrom(copy), allowed, start))
+                            .thenApply(response ->
+                                    response.addAttribute(OperationLog.FROM, Sources.shown(source, from.moment())));
+                });
     }
 
     private CompletionStage<HttpResponse> addBranch(
@@ -200,7 +203,15 @@ final class DatabaseRoutes {
                 .addBranch(spec, allowed, key)
                 .thenCompose(added -> credentials.fields(spec))
                 .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
-                        .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, login)));
+                        .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, withOperation(login, spec))));
+    }
+
+    /** The creation of a branch has the branch's ID, so an answer that comes before the actor's can name it too. */
+    private static Map<String, ?> withOperation(Map<String, ?> fields, DatabaseSpec branch) {
+        Map<String, Object> all = new LinkedHashMap<>(fields);
+        all.put(OperationRoutes.FIELD, branch.databaseId());
+        all.put("losses", List.of());
+        return all;
     }
 
     private CompletionStage<DatabaseReply> orStillCreating(DatabaseSpec spec, CompletionStage<DatabaseReply> created) {

@@ -17,9 +17,12 @@ import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -99,9 +102,11 @@ final class DiffRoutes {
         sql.extendTimeout(request.http());
         Moment at = moment(request, AT);
         Moment againstAt = moment(request, AGAINST_AT);
-        if (request.key().isBranchKey() && !(at.equals(Moment.NOW) && againstAt.equals(Moment.NOW))) {
-            throw BranchKeyRules.refusal(request.key(), "compare earlier moments");
+        List<Fact> facts = new ArrayList<>(Checks.ofKey(request.key()));
+        if (!at.equals(Moment.NOW) || !againstAt.equals(Moment.NOW)) {
+            facts.add(Fact.Plain.EARLIER_MOMENT);
         }
+        Checks.require(Action.DIFF, facts);
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> against(request, found).thenCompose(other -> {
                     Side own = new Side(found.row(), at, AT);
@@ -178,7 +183,7 @@ final class DiffRoutes {
         if (live.isPresent()) {
             return live.get();
         }
-        Source source = Jobs.await(sources.locate(side.database(), side.moment(), side.parameter()));
+        Source source = Jobs.await(sources.locate(Action.DIFF, side.database(), side.moment(), side.parameter()));
         try (TemporaryBranches.Branch branch = jobs.branches().plan(side.database(), source, "diff")) {
             branch.create();
             try (OwnerSession session = OwnerSession.open(tunnel, branch.name())) {

@@ -39,7 +39,7 @@ public record EarlyApi(
                                         meters,
                                         () -> admission.trustedCas().orElse(ca))
                                 .routes(),
-                        new NodeRoutes(tokens, admission, secrets, settings, nodes).routes())
+                        new NodeRoutes(tokens, admission, secrets, settings, nodes, Optional.empty()).routes())
                 .flatMap(List::stream)
                 .toList();
         return ApiPort.open(

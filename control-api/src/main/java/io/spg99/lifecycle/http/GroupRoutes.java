@@ -13,6 +13,7 @@ import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,7 @@ final class GroupRoutes {
     private final Groups groups;
     private final Placement placement;
     private final Mover mover;
+    private final DrainRecords drains;
     private final DatabaseAnswers answers;
 
     GroupRoutes(ApiServices services) {
@@ -47,18 +49,28 @@ final class GroupRoutes {
         this.placement = new Placement(services.catalog().groups(), watch);
         this.mover = new Mover(services.catalog(), services.histories(), watch);
         this.answers = new DatabaseAnswers(services);
+        this.drains = new DrainRecords(services);
     }
 
     List<Route> routes() {
         String one = GROUPS + "/{group}";
         return List.of(
                 Route.of(HttpMethods.GET, GROUPS, this::list).accountWide(),
-                forOperators(HttpMethods.POST, one + "/drain", request -> change(request, groups::drain)),
-                forOperators(HttpMethods.POST, one + "/undrain", request -> change(request, groups::undrain)),
+                forOperators(
+                        HttpMethods.POST,
+                        one + "/drain",
+                        request -> change(request, Optional.of(LongOperation.Kind.GROUP_DRAIN), groups::drain)),
+                forOperators(
+                        HttpMethods.POST,
+                        one + "/undrain",
+                        request -> change(request, Optional.empty(), groups::undrain)),
                 forOperators(
                                 HttpMethods.POST,
                                 one + "/recover",
-                                request -> change(request, group -> groups.recover(group, request.flag("force"))))
+                                request -> change(
+                                        request,
+                                        Optional.of(LongOperation.Kind.GROUP_RECOVERY),
+                                        group -> groups.recover(group, request.flag("force"))))
                         .query("force"),
                 forOperators(HttpMethods.DELETE, one, this::remove),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/move", this::move)
@@ -90,10 +102,14 @@ final class GroupRoutes {
     }
 
     private CompletionStage<HttpResponse> change(
-            ApiRequest request, Function<GroupView, CompletionStage<Done>> change) {
-        return find(request)
+            ApiRequest request,
+            Optional<LongOperation.Kind> begins,
+            Function<GroupView, CompletionStage<Done>> change) {
+        return drains.beforeChange()
+                .thenCompose(recorded -> find(request))
                 .thenCompose(group -> change.apply(group).thenCompose(done -> groups.withCurrentState(group)))
-                .thenApply(group -> Responses.json(StatusCodes.ACCEPTED, group));
+                .thenCompose(group -> drains.afterChange(group.group().toString(), begins)
+                        .thenApply(id -> DrainRecords.answer(StatusCodes.ACCEPTED, group, id)));
     }
 
     private CompletionStage<HttpResponse> remove(ApiRequest request) {

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.http.DatabaseRoutes.Found;
@@ -11,7 +12,12 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.model.ReadersView;
+import io.spg99.lifecycle.model.SlotView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Preflight;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +32,9 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 final class HistoryRoutes {
 
     private static final String AT = "at";
+    private static final String OPERATION = "operation";
+    private static final Map<String, Action> OPERATIONS =
+            Map.of("restore", Action.RESTORE, "reset", Action.RESET, "build_change", Action.BUILD_CHANGE);
 
     private final ApiServices services;
     private final Catalog catalog;
@@ -45,6 +54,9 @@ final class HistoryRoutes {
         String one = "/v2/tenants/{tenant}/dbs/{database}";
         return List.of(
                 Route.of(HttpMethods.GET, one + "/history", this::show).query("limit", "before"),
+                Route.of(HttpMethods.GET, one + "/losses", this::losses)
+                        .forBranchKeys()
+                        .query(OPERATION),
                 Route.of(HttpMethods.POST, one + "/restore", this::restore)
                         .forBranchKeys()
                         .needs(Permission.CAN_DELETE)
@@ -70,6 +82,29 @@ final class HistoryRoutes {
                         }));
     }
 
+    /** Which logins are lost is known only once the new timeline exists. */
+    private CompletionStage<HttpResponse> losses(ApiRequest request) {
+        return DatabaseRoutes.findEvenIfOutdated(catalog, request)
+                .thenCompose(found -> services.databases().describe(found.id()).thenApply(reply -> {
+                    Action action = Optional.ofNullable(
+                                    OPERATIONS.get(request.query(OPERATION).orElse("restore")))
+                            .orElseThrow(() -> ApiError.badField(
+                                    OPERATION,
+                                    "query parameter \"" + OPERATION
+                                            + "\" must be one of restore, reset, build_change"));
+                    ReadersView readers = (reply instanceof DatabaseReply.Described described
+                                    ? described.view()
+                                    : found.row().shown())
+                            .readers();
+                    List<Fact> facts = Fact.ofReplication(
+                                    readers.slots().stream().map(SlotView::name).toList(), readers.subscriptions())
+                            .toList();
+                    return Responses.json(
+                            StatusCodes.OK,
+                            Map.of("losses", Preflight.check(action, facts).losses()));
+                }));
+    }
+
     private CompletionStage<HttpResponse> restore(ApiRequest request) {
         Optional<Moment> at = FromField.moment(request.body(), AT);
         Optional<FromField> from = FromField.read(request.body());
@@ -90,23 +125,17 @@ final class HistoryRoutes {
         CompletionStage<DatabaseRow> source = from.database().isPresent()
                 ? sources.named(found.tenant(), from)
                 : sources.parentOf(found.tenant(), target);
-        return source.thenCompose(row -> {
-            // Otherwise a key that may not read data could copy it into a branch whose password it knows. That holds
-            // for the parent too, because the branch may be older or anonymised.
-            if (!row.spec().databaseId().equals(target.id())) {
-                KeyRights.require(key, Permission.CAN_CREATE_DB, "a reset gives access to the data of its source");
-            }
-            return BranchKeyRules.forReset(catalog, key, found.row(), row, from)
-                    .thenCompose(checked -> replace(found, row, checked.moment(), FromField.AT, checked::copyOf));
-        });
+        return source.thenCompose(row -> BranchKeyRules.forReset(catalog, key, found.row(), row, from)
+                .thenCompose(checked -> replace(found, row, checked.moment(), FromField.AT, checked::copyOf)));
     }
 
     private CompletionStage<HttpResponse> replace(
             Found target, DatabaseRow from, Moment moment, String field, Function<Source, Copy> copyOf) {
-        return sources.locate(from, moment, field).thenCompose(source -> {
+        Action action = from.spec().databaseId().equals(target.id()) ? Action.RESTORE : Action.RESET;
+        return sources.locate(action, from, moment, field).thenCompose(source -> {
             Operation.From shown = Sources.shown(source, moment);
             Copy copy = copyOf.apply(source);
-            return ImportField.requireComplete(target.row(), catalog)
+            return Checks.requireInCatalog(action, catalog, target.row())
                     .thenCompose(complete -> PrepareField.requireSupport(services, copy))
                     .thenCompose(supported -> catalog.refuseOlderPrograms())
                     .thenCompose(done -> histories.restore(target.id(), copy))

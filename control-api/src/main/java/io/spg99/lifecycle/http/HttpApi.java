@@ -80,6 +80,7 @@ public final class HttpApi {
                         new ClusterRoutes(services.health()).routes(),
                         new EventRoutes(services, streams).routes(),
                         new ActivityRoutes(services).routes(),
+                        new OperationRoutes(services).routes(),
                         new AuditRoutes(services.catalog().audit()).routes(),
                         new AccountRoutes(services).routes(),
                         new UsageRoutes(services).routes(),
@@ -102,7 +103,8 @@ public final class HttpApi {
                                         services.admission(),
                                         services.secrets(),
                                         settings,
-                                        services.nodes())
+                                        services.nodes(),
+                                        Optional.of(new DrainRecords(services)))
                                 .routes(),
                         new GroupRoutes(services).routes(),
                         new RotationRoutes(services.rotation()).routes(),

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Json;
@@ -49,15 +48,5 @@ final class ImportField {
                 database.put("state", Lifecycle.CREATING.word());
             }
         }
-    }
-
-    /** A branch of a partly filled database would look complete, and a restore would change what was counted. */
-    static CompletionStage<Void> requireComplete(DatabaseRow database, Catalog catalog) {
-        return catalog.imports().of(database.spec().databaseId()).thenAccept(mark -> {
-            if (mark.isPresent()) {
-                throw ApiError.conflict("the import into \"" + database.spec().name()
-                        + "\" is unfinished: complete it first, or run it again if it has failed");
-            }
-        });
     }
 }

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.NodeAdmission.Applicant;
 import io.spg99.lifecycle.http.NodeAdmission.Papers;
 import io.spg99.lifecycle.http.NodeAdmission.UnusableRequest;
+import io.spg99.lifecycle.model.LongOperation;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -65,7 +66,17 @@ final class NodeRoutes {
     private final List<String> roles;
     private final ClusterNodes nodes;
 
-    NodeRoutes(NodeTokens tokens, NodeAdmission admission, Secrets secrets, ApiSettings settings, ClusterNodes nodes) {
+    /** Empty while the platform has no catalog. */
+    private final Optional<DrainRecords> drains;
+
+    NodeRoutes(
+            NodeTokens tokens,
+            NodeAdmission admission,
+            Secrets secrets,
+            ApiSettings settings,
+            ClusterNodes nodes,
+            Optional<DrainRecords> drains) {
+        this.drains = drains;
         this.nodes = nodes;
         this.tokens = tokens;
         this.admission = admission;
@@ -101,9 +112,16 @@ final class NodeRoutes {
     private CompletionStage<HttpResponse> change(ApiRequest request, Change change) {
         // Unlike the names of tenants, that of a node may have any characters.
         String name = URLDecoder.decode(request.path("node").replace("+", "%2B"), StandardCharsets.UTF_8);
-        return nodes.change(name, change).thenApply(outcome -> switch (outcome) {
+        CompletionStage<?> recorded =
+                drains.isPresent() ? drains.get().beforeChange() : CompletableFuture.completedStage(name);
+        return recorded.thenCompose(done -> nodes.change(name, change)).thenCompose(outcome -> switch (outcome) {
             case ClusterNodes.Changed changed ->
-                Responses.json(change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed);
+                drains.map(records -> records.afterChange(
+                                name,
+                                Optional.of(LongOperation.Kind.NODE_DRAIN).filter(kind -> change == Change.DRAIN)))
+                        .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
+                        .thenApply(id -> DrainRecords.answer(
+                                change == Change.REMOVE ? StatusCodes.OK : StatusCodes.ACCEPTED, changed, id));
             case ClusterNodes.NoSuchNode none ->
                 throw ApiError.notFound("there is no node with this name: GET /v2/nodes lists the nodes");
             case ClusterNodes.Refused refused -> throw ApiError.conflict(refused.reason());

@@ -1,8 +1,10 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.EventRows;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Operation;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -20,6 +22,11 @@ final class OperationLog {
 
     /** The attribute of a response to a request that is repeated every few seconds, and is not recorded. */
     static final AttributeKey<Boolean> ROUTINE = AttributeKey.create("routine", Boolean.class);
+
+    /** The attribute of a response to a request that has begun a long operation. */
+    static final AttributeKey<Begun> BEGUN = AttributeKey.create("operation", Begun.class);
+
+    record Begun(String id, List<Loss> losses) {}
 
     private final EventRows events;
     private final OperationIds names;
@@ -56,7 +63,9 @@ final class OperationLog {
                 request.key().name(),
                 request.fromConsole() ? "console" : "api",
                 SettingChanges.of(response),
-                response.getAttribute(FROM));
+                response.getAttribute(FROM),
+                response.getAttribute(BEGUN).map(Begun::id),
+                response.getAttribute(BEGUN).map(Begun::losses).orElse(List.of()));
         events.add(operation).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.preflight.Action;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
@@ -49,7 +50,7 @@ final class Renames {
     static CompletionStage<Done> rename(ApiServices services, DatabaseRow database, String newName) {
         Renames rename = new Renames(services, database, newName);
         return CompletableFuture.runAsync(rename::requireValidName, Runnable::run)
-                .thenCompose(valid -> ImportField.requireComplete(database, services.catalog()))
+                .thenCompose(valid -> Checks.requireInCatalog(Action.RENAME, services.catalog(), database))
                 .thenCompose(complete -> services.databases().describe(rename.id))
                 .thenApply(rename::currentName)
                 .thenCompose(rename::renameFrom);

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePointView;
+import io.spg99.lifecycle.preflight.Action;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +63,7 @@ final class RestorePointRoutes {
         Moment moment = FromField.moment(body, AT).orElse(Moment.NOW);
         Optional<Instant> expiry = body.expiry(EXPIRY);
         return DatabaseRoutes.findRow(services.catalog(), request)
-                .thenCompose(row -> sources.locate(row, moment, AT)
+                .thenCompose(row -> sources.locate(Action.RESTORE_POINT, row, moment, AT)
                         .thenCompose(source -> create(row, new PointRequest.Create(name, source, expiry))));
     }
 

@@ -11,7 +11,6 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
-import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.sibling.Refusal;
 import io.spg99.lifecycle.sibling.SiblingContext;
@@ -149,7 +148,7 @@ final class SiblingApi implements TenantApi {
                 .orElseGet(() -> fields.forNew(request))
                 .thenCompose(initial -> new GroupRoutes(services).place(request, initial.spec(services, tenant, name)));
         return template.map(row -> placed.thenCompose(spec -> new Sources(services)
-                        .locate(row, Moment.NOW, FromField.AT)
+                        .template(row)
                         .thenApply(source -> spec.withFrom(Copy.ofTemplate(source)))))
                 .orElse(placed);
     }

@@ -10,8 +10,11 @@ import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -73,19 +76,31 @@ final class Sources {
         });
     }
 
-    /** @param field the field of the request that has the moment */
-    CompletionStage<Source> locate(DatabaseRow database, Moment moment, String field) {
-        return ImportField.requireComplete(database, catalog)
+    /**
+     * Every use of a history begins here, so that none can leave the check out.
+     *
+     * @param field the field of the request that has the moment
+     */
+    CompletionStage<Source> locate(Action action, DatabaseRow database, Moment moment, String field) {
+        return Checks.requireInCatalog(action, catalog, database)
                 .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
                 .thenApply(reply -> ignoresName(reply, moment) ? new HistoryReply.NoSuchPoint() : reply)
                 .thenCompose(reply -> switch (reply) {
                     case HistoryReply.NoSuchPoint none ->
                         CompletableFuture.failedStage(noSuchPoint(database, moment, field));
-                    case HistoryReply.Located located -> CompletableFuture.completedStage(located.source());
+                    case HistoryReply.Located located -> {
+                        Checks.require(action, located.beforeMask() ? List.of(Fact.Plain.BEFORE_MASK) : List.of());
+                        yield CompletableFuture.completedStage(located.source());
+                    }
                     case HistoryReply.Outside window ->
                         CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
                     default -> CompletableFuture.failedStage(refusal(database, reply));
                 });
+    }
+
+    /** Returns the moment that {@code CREATE DATABASE} copies from its template. */
+    CompletionStage<Source> template(DatabaseRow database) {
+        return locate(Action.BRANCH, database, Moment.NOW, FromField.AT);
     }
 
     /** The actor of an earlier release takes a moment with a name for the present. */

@@ -1,16 +1,26 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.TableRestore;
 import io.spg99.lifecycle.catalog.TableRestoreRows;
+import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.http.DatabaseRoutes.Found;
+import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.TemporaryBranches;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.table.TableCopy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -67,11 +77,16 @@ final class TableRestoreRoutes {
                     body.label(AS),
                     body.bool(ALLOW_PUBLISHED).orElse(false));
             Moment moment = FromField.moment(body, AT).orElseThrow(() -> missing(AT));
-            return sources.locate(found.row(), moment, AT)
+            return sources.locate(Action.TABLE_RESTORE, found.row(), moment, AT)
                     .thenCompose(source -> start(request, found, source, copy)
-                            .thenApply(begun -> Responses.json(StatusCodes.ACCEPTED, begun)
+                            .thenApply(begun -> Responses.json(StatusCodes.ACCEPTED, json(begun))
+                                    .addAttribute(OperationLog.BEGUN, new OperationLog.Begun(begun.id(), List.of()))
                                     .addAttribute(OperationLog.FROM, Sources.shown(source, moment))));
         });
+    }
+
+    private static ObjectNode json(TableRestore restore) {
+        return Json.MAPPER.<ObjectNode>valueToTree(restore).put(OperationRoutes.FIELD, restore.id());
     }
 
     private static ApiError missing(String field) {
@@ -86,7 +101,8 @@ final class TableRestoreRoutes {
             CompletableFuture<TableRestore> outcome = jobs.start(request, found.tenant(), tunnel -> {
                         try (branch) {
                             branch.create();
-                            return TableCopy.run(tunnel, branch.name(), presentName(found), copy);
+                            return TableCopy.run(
+                                    tunnel, branch.name(), presentName(found), copy, () -> requireSameMask(found));
                         }
                     })
                     .orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
@@ -103,6 +119,22 @@ final class TableRestoreRoutes {
                 .orElseThrow(DatabaseAnswers::notFound)
                 .spec()
                 .name();
+    }
+
+    /** A reset may have masked the branch while the job waited. A later reset ends the job's transaction. */
+    private void requireSameMask(Found found) {
+        DatabaseReply now =
+                services.databases().describe(found.id()).toCompletableFuture().join();
+        if (!(now instanceof DatabaseReply.Described described)) {
+            throw new JobFailure("the database does not answer, or was deleted: try again");
+        }
+        boolean same = requiredScript(described.view())
+                .equals(requiredScript(found.row().shown()));
+        Checks.require(Action.TABLE_RESTORE, same ? List.of() : List.of(Fact.Plain.BEFORE_MASK));
+    }
+
+    private static Optional<String> requiredScript(DatabaseView database) {
+        return database.history().prepared().flatMap(PreparedView::requiredPrepareSha256);
     }
 
     private static TableRestore failed(ApiRequest request, TableRestore begun, Throwable cause) {
@@ -145,7 +177,8 @@ final class TableRestoreRoutes {
                 .thenCompose(found -> rows.find(found.id(), request.path("restore"), SILENCE))
                 .thenApply(found -> Responses.json(
                         StatusCodes.OK,
-                        found.orElseThrow(() -> ApiError.notFound(
-                                "this database has no such table restore: their results are kept for a day"))));
+                        json(found.orElseThrow(() ->
+                                ApiError.notFound("this database has no such table restore: their results are kept for "
+                                        + OperationRows.KEPT_DAYS + " days")))));
     }
 }

@@ -57,20 +57,27 @@ public final class TableCopy {
     /** Blocks. It changes the branch, which must be a temporary one. */
     public static TableRestore.Result run(GatewayTunnel tunnel, String branch, String database, Request request)
             throws SQLException {
+        return run(tunnel, branch, database, request, () -> {});
+    }
+
+    /** @param begun runs once the transaction has begun, and may refuse the copy with an exception */
+    public static TableRestore.Result run(
+            GatewayTunnel tunnel, String branch, String database, Request request, Runnable begun) throws SQLException {
         try (OwnerSession source = OwnerSession.open(tunnel, branch);
                 OwnerSession target = OwnerSession.open(tunnel, database)) {
             source.takeAllRights();
-            return new TableCopy(source, target, request).restore(tunnel, branch, request.allowPublished());
+            return new TableCopy(source, target, request).restore(tunnel, branch, request.allowPublished(), begun);
         }
     }
 
-    private TableRestore.Result restore(GatewayTunnel tunnel, String branch, boolean allowPublished)
+    private TableRestore.Result restore(GatewayTunnel tunnel, String branch, boolean allowPublished, Runnable begun)
             throws SQLException {
         String shown = copy.shown(target);
         target.execute("BEGIN");
         List<Column> columns = Column.forCopy(old, source, target, omissions);
         omissions.addNeverCopied(source, old);
         create(columns, shown);
+        begun.run();
         if (!allowPublished) {
             refusePublications();
         }

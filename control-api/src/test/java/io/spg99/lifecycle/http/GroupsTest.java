@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -130,7 +131,11 @@ class GroupsTest {
         TestApi.Answer drained = api.post(GROUPS + "/2/drain", "");
 
         assertEquals("draining", drained.text("state"));
-        assertEquals(api.get(GROUPS).json().at("/items/1"), drained.json());
+        assertEquals(api.get(GROUPS).json().at("/items/1"), ((ObjectNode) drained.json()).without("operation_id"));
+        String record = "/v2/operations/" + drained.text("operation_id");
+        assertEquals("databases left: 1", api.get(record).text("progress"));
+        api.post(GROUPS + "/2/undrain", "");
+        assertEquals("cancelled", api.get(record).text("state"));
         assertEquals(404, api.post(GROUPS + "/3/drain", "").status());
     }
 

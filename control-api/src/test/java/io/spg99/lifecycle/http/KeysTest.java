@@ -71,6 +71,7 @@ class KeysTest {
                 .replace("{group}", "1")
                 .replace("{timeline}", "a".repeat(32))
                 .replace("{point}", "v1")
+                .replace("{operation}", "1")
                 .replace("{query}", "1");
     }
 
@@ -87,8 +88,8 @@ class KeysTest {
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
                             .matches(".*(credentials|required-script|rotation|timelines|diff|table-restores).*");
-            // The database has no restore point.
-            int allowed = route.pattern().endsWith("{point}") ? 404 : 200;
+            // There is no such restore point or operation.
+            int allowed = route.pattern().matches(".*\\{(point|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());
             assertFalse(answer.body().contains("postgres://"), request);
         }

@@ -433,7 +433,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             archiving.forget();
             meter.forgetTimeline();
         });
-        restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch);
+        restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch, projection);
         questions = new HistoryQuestions(actor, storage, archiving);
         historyEvents = new HistoryEventHandler(
                 actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, removal, disposal));
@@ -703,7 +703,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Effect<DatabaseEvent, DatabaseState> onRecovered(Existing database) {
         recovered = true;
         actor.log().name(database);
-        projection.project(database);
+        projection.onRecovered(database);
         historyEvents.proceedLater();
         if (database.scaleState() == ScaleState.STOPPING_OLD
                 && computes.adoptCandidate(database.scaling().candidate())) {

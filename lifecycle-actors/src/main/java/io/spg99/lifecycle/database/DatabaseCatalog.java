@@ -6,6 +6,7 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.OperationReport;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,6 +52,11 @@ public interface DatabaseCatalog {
 
     /** Stores the view of a database, unless the catalog has one with a higher sequence number. */
     CompletionStage<Done> project(DatabaseView view, long sequence);
+
+    /** Stores the records of the database's long operations in the same transaction as its view. */
+    default CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
+        return project(view, sequence);
+    }
 
     /** Publishes a change of state to the followers of the event feed. */
     CompletionStage<Done> announce(DatabaseChange change);

@@ -2,6 +2,9 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.preflight.Obstacle;
+import java.util.Optional;
 
 /** What a Database actor answers. */
 public sealed interface DatabaseReply extends LifecycleMessage {
@@ -10,8 +13,14 @@ public sealed interface DatabaseReply extends LifecycleMessage {
      * The request was executed, or its work has begun.
      *
      * @param sequence number of the event that {@code view} was made after
+     * @param operation the branch, restore or move that the request has begun; an earlier release sends none
      */
-    record Accepted(DatabaseView view, long sequence) implements DatabaseReply {}
+    record Accepted(DatabaseView view, long sequence, Optional<LongOperation> operation) implements DatabaseReply {
+
+        public Accepted(DatabaseView view, long sequence) {
+            this(view, sequence, Optional.empty());
+        }
+    }
 
     record Described(DatabaseView view) implements DatabaseReply {}
 
@@ -23,4 +32,11 @@ public sealed interface DatabaseReply extends LifecycleMessage {
 
     /** The actor cannot answer now. The same request may succeed in a moment. */
     record Unavailable(String message) implements DatabaseReply {}
+
+    /** Returns the refusal of a request that has met this obstacle. */
+    static DatabaseReply of(Obstacle obstacle) {
+        return obstacle.kind() == Obstacle.Kind.UNAVAILABLE
+                ? new Unavailable(obstacle.message())
+                : new Conflict(obstacle.message());
+    }
 }

@@ -278,6 +278,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
                         draft.writer = Optional.empty();
                         draft.failures = 0;
                         draft.lastError = event.orderly() ? lastError : Optional.of(event.reason());
+                        draft.past = event.orderly() ? past.map(Timelines::asleep) : past;
                     })
                     .measured(event.measures().orElse(Measures.NONE), event.lastUsed());
         }
@@ -293,7 +294,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         }
 
         private Existing restoreFailed(String reason) {
-            return with(timelines().restoreFailed()).with(draft -> draft.lastError = Optional.of(reason));
+            return with(timelines().restoreFailed(reason)).with(draft -> draft.lastError = Optional.of(reason));
         }
 
         private Existing replaced(TimelineReplaced event) {

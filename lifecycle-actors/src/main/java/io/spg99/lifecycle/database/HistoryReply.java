@@ -10,7 +10,13 @@ import java.util.List;
 /** What a Database actor answers to a question about its history. */
 public sealed interface HistoryReply extends LifecycleMessage {
 
-    record Located(Source source) implements HistoryReply {}
+    /** @param beforeMask the moment has rows that the script which the branch's parent requires has not masked */
+    record Located(Source source, boolean beforeMask) implements HistoryReply {
+
+        public Located(Source source) {
+            this(source, false);
+        }
+    }
 
     record Shown(History history) implements HistoryReply {}
 

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
  * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
  * @param points the restore points, in the order of their creation
  * @param maskedFrom where the last reset begins that has added or changed the script which the parent requires
+ * @param failed the last restore or move if it has failed, until another one begins
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Timelines(
@@ -50,7 +52,8 @@ public record Timelines(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) @JsonSetter(nulls = Nulls.AS_EMPTY)
         List<RestorePoint> points,
 
-        Optional<Lsn> maskedFrom) {
+        Optional<Lsn> maskedFrom,
+        Optional<Failure> failed) {
 
     static final Timelines INITIAL = new Timelines(
             TimelineBase.CREATION + 1,
@@ -66,6 +69,9 @@ public record Timelines(
     /** A timeline that was the database's from {@code since} until {@code replacement} happened. */
     public record Former(
             StoredBase base, Instant since, Instant until, Lsn end, long storedBytes, Replacement replacement) {}
+
+    /** @param current the database has not gone to sleep since, so {@code last_error} shows the reason */
+    public record Failure(String timelineId, String reason, boolean current) {}
 
     public Timelines {
         former = List.copyOf(former);
@@ -97,6 +103,34 @@ public record Timelines(
                 Optional.empty());
     }
 
+    /** No restore has failed. */
+    public Timelines(
+            int firstGeneration,
+            int recovery,
+            Optional<Instant> replacedAt,
+            Optional<Instant> branchedAt,
+            Optional<Lsn> branchedLsn,
+            Optional<RestoreStarted> restoring,
+            List<Former> former,
+            List<String> abandoned,
+            Optional<BroughtBack> broughtBackByBranch,
+            List<RestorePoint> points,
+            Optional<Lsn> maskedFrom) {
+        this(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                restoring,
+                former,
+                abandoned,
+                broughtBackByBranch,
+                points,
+                maskedFrom,
+                Optional.empty());
+    }
+
     Timelines begun(TimelineBegun event) {
         return new Timelines(
                 firstGeneration,
@@ -109,39 +143,41 @@ public record Timelines(
                 abandoned,
                 event.broughtBack(),
                 points,
-                maskedFrom);
+                maskedFrom,
+                failed);
     }
 
     Timelines restoring(RestoreStarted restore) {
-        return new Timelines(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                Optional.of(restore),
-                former,
-                abandoned,
-                broughtBackByBranch,
-                points,
-                maskedFrom);
+        return withRestore(Optional.of(restore), abandoned, Optional.empty());
     }
 
-    Timelines restoreFailed() {
-        List<String> all = Stream.concat(abandoned.stream(), restoring.stream().map(RestoreStarted::timelineId))
-                .toList();
+    Timelines restoreFailed(String reason) {
+        Optional<String> timeline = restoring.map(RestoreStarted::timelineId);
+        return withRestore(
+                Optional.empty(),
+                Stream.concat(abandoned.stream(), timeline.stream()).toList(),
+                timeline.map(id -> new Failure(id, reason, true)));
+    }
+
+    Timelines asleep() {
+        return withRestore(
+                restoring, abandoned, failed.map(last -> new Failure(last.timelineId(), last.reason(), false)));
+    }
+
+    private Timelines withRestore(Optional<RestoreStarted> running, List<String> toDelete, Optional<Failure> last) {
         return new Timelines(
                 firstGeneration,
                 recovery,
                 replacedAt,
                 branchedAt,
                 branchedLsn,
-                Optional.empty(),
+                running,
                 former,
-                all,
+                toDelete,
                 broughtBackByBranch,
                 points,
-                maskedFrom);
+                maskedFrom,
+                last);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -175,7 +211,8 @@ public record Timelines(
                 abandoned.stream().filter(id -> !id.equals(timelineId)).toList(),
                 broughtBackByBranch,
                 points,
-                maskedFrom);
+                maskedFrom,
+                failed);
     }
 
     Timelines masked(Lsn from) {
@@ -190,7 +227,8 @@ public record Timelines(
                 abandoned,
                 broughtBackByBranch,
                 points,
-                Optional.of(from));
+                Optional.of(from),
+                failed);
     }
 
     Timelines withPoint(RestorePoint point) {
@@ -223,7 +261,8 @@ public record Timelines(
                 toDelete,
                 broughtBackByBranch,
                 kept,
-                maskedFrom);
+                maskedFrom,
+                failed);
     }
 
     /** Returns the restore point with this name, unless it has expired. */
@@ -231,6 +270,13 @@ public record Timelines(
         return points.stream()
                 .filter(point -> point.name().equals(name) && !point.hasExpired(now))
                 .findFirst();
+    }
+
+    /** Returns true if this moment of the database's own history has rows that the required script has not masked. */
+    public boolean isBeforeMask(Source moment) {
+        return maskedFrom
+                .filter(moment.pointLsn().orElse(moment.limit())::isBefore)
+                .isPresent();
     }
 
     /** Returns the oldest restore point whose seal has not ended. */

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -52,6 +53,19 @@ public record BroughtBack(
                 first(passwords, MOST_ROLES),
                 first(prepared, MOST_PREPARED),
                 beyond(logins, MOST_ROLES) + beyond(passwords, MOST_ROLES) + beyond(prepared, MOST_PREPARED)));
+    }
+
+    /** Returns the roles that could log in before, and cannot after. */
+    public static List<String> missing(List<RoleLogin> before, List<RoleLogin> after, Instant now) {
+        Set<String> kept = after.stream()
+                .filter(login -> isValid(login, now))
+                .map(RoleLogin::role)
+                .collect(Collectors.toSet());
+        return before.stream()
+                .filter(login -> isValid(login, now))
+                .map(RoleLogin::role)
+                .filter(role -> !kept.contains(role))
+                .toList();
     }
 
     private static boolean isValid(RoleLogin login, Instant now) {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -18,6 +19,8 @@ import java.util.Optional;
  * @param via       {@code console} or {@code api}
  * @param changes   the settings of a database that it changed
  * @param source    what a branch was made from, or a database was restored to
+ * @param operationId the long operation that it has begun
+ * @param losses    what that operation takes from the database
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record Operation(
@@ -29,7 +32,9 @@ public record Operation(
         String by,
         String via,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Change> changes,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<From> source) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<From> source,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> operationId,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Loss> losses) {
 
     public static final String KIND = "operation";
 
@@ -42,6 +47,21 @@ public record Operation(
 
     public Operation {
         changes = List.copyOf(changes);
+        losses = List.copyOf(Objects.requireNonNullElse(losses, List.of()));
+    }
+
+    /** The request has begun no long operation. */
+    public Operation(
+            Instant at,
+            String kind,
+            String operation,
+            Optional<String> tenant,
+            Optional<String> name,
+            String by,
+            String via,
+            List<Change> changes,
+            Optional<From> source) {
+        this(at, kind, operation, tenant, name, by, via, changes, source, Optional.empty(), List.of());
     }
 
     /** An operation that is neither a branch nor a restore. */

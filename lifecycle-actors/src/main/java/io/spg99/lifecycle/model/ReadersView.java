@@ -11,6 +11,7 @@ import java.util.Optional;
  *
  * @param replicas          the most that may run
  * @param replicaLagSeconds the lag of the replica that is furthest behind; empty if none runs
+ * @param subscriptions     the names of those that have a source
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record ReadersView(
@@ -18,11 +19,23 @@ public record ReadersView(
         List<SlotView> slots,
         int replicas,
         int replicasRunning,
-        Optional<Double> replicaLagSeconds) {
+        Optional<Double> replicaLagSeconds,
+        List<String> subscriptions) {
 
     public ReadersView {
         // Earlier releases wrote views without these fields.
         slots = List.copyOf(Objects.requireNonNullElse(slots, List.of()));
+        subscriptions = List.copyOf(Objects.requireNonNullElse(subscriptions, List.of()));
+    }
+
+    /** The database has no subscriptions. */
+    public ReadersView(
+            boolean logicalReplication,
+            List<SlotView> slots,
+            int replicas,
+            int replicasRunning,
+            Optional<Double> replicaLagSeconds) {
+        this(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, List.of());
     }
 
     /** Returns the view of a database that has no slot and no running replica. */
@@ -31,11 +44,15 @@ public record ReadersView(
     }
 
     public ReadersView withSlots(List<SlotView> known) {
-        return new ReadersView(logicalReplication, known, replicas, replicasRunning, replicaLagSeconds);
+        return new ReadersView(logicalReplication, known, replicas, replicasRunning, replicaLagSeconds, subscriptions);
+    }
+
+    public ReadersView withSubscriptions(List<String> names) {
+        return new ReadersView(logicalReplication, slots, replicas, replicasRunning, replicaLagSeconds, names);
     }
 
     public ReadersView withReplicas(int running, Optional<Double> lagSeconds) {
-        return new ReadersView(logicalReplication, slots, replicas, running, lagSeconds);
+        return new ReadersView(logicalReplication, slots, replicas, running, lagSeconds, subscriptions);
     }
 
     public Readers settings() {

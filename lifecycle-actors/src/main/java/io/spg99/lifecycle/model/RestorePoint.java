@@ -24,6 +24,9 @@ public record RestorePoint(
         Optional<Instant> expiresAt,
         Optional<Kept> kept) {
 
+    /** These words are in the reason for which a point is removed when its seal has failed. */
+    public static final String CANNOT_BE_CREATED = "cannot be created: ";
+
     /**
      * @param lsn the moment's position in the database's history
      * @param at the moment's time, if it is known

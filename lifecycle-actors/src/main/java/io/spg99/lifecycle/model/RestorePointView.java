@@ -19,9 +19,22 @@ public record RestorePointView(
         Optional<String> lsn,
         Instant createdAt,
         Optional<Instant> expiresAt,
-        Optional<Long> storedBytes) {
+        Optional<Long> storedBytes,
+        Optional<String> operationId) {
 
     public static final String READY = "ready";
+
+    /** The point has no record of its creation, as in the answers of earlier releases. */
+    public RestorePointView(
+            String name,
+            String state,
+            Optional<Instant> at,
+            Optional<String> lsn,
+            Instant createdAt,
+            Optional<Instant> expiresAt,
+            Optional<Long> storedBytes) {
+        this(name, state, at, lsn, createdAt, expiresAt, storedBytes, Optional.empty());
+    }
 
     public static RestorePointView of(RestorePoint point, Optional<Long> storedBytes) {
         return new RestorePointView(
@@ -31,6 +44,7 @@ public record RestorePointView(
                 point.kept().map(kept -> kept.lsn().toString()),
                 point.createdAt(),
                 point.expiresAt(),
-                storedBytes);
+                storedBytes,
+                Optional.of(point.timelineId()));
     }
 }

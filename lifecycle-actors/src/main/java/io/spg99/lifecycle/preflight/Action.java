@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.preflight;
 
+import io.spg99.lifecycle.model.Copy;
+
 /** A step that reads a database's history or replaces its timeline. */
 public enum Action {
     /** This is also an export and a copy by {@code CREATE DATABASE}, which both create a branch. */
@@ -15,9 +17,22 @@ public enum Action {
     /** The database moves to another Safekeeper group. */
     MOVE,
     /** The database continues from the bucket, because its Safekeepers are lost. */
-    RECOVERY;
+    RECOVERY,
+    /** A rename keeps the timeline, but it ends the writer. */
+    RENAME;
 
     boolean replacesTimeline() {
         return this == RESTORE || this == RESET || this == BUILD_CHANGE || this == MOVE || this == RECOVERY;
+    }
+
+    /** Returns the action that gives the database with this ID a timeline from this copy. */
+    public static Action of(Copy from, String databaseId) {
+        if (from.build().isPresent()) {
+            return BUILD_CHANGE;
+        }
+        if (from.groupMove().isPresent()) {
+            return from.groupMove().get().lost() ? RECOVERY : MOVE;
+        }
+        return from.source().databaseId().equals(databaseId) ? RESTORE : RESET;
     }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.slot.SlotReport;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -24,10 +25,15 @@ import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.HistoryView;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Retention;
@@ -52,7 +58,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -391,6 +399,13 @@ class DatabaseHistoryTest {
         Awaitility.await("the end of the restore")
                 .until(() -> !world.catalog.views.getLast().history().restoring());
         assertEquals(expected, world.catalog.views.getLast().history().broughtBack());
+        assertEquals(
+                List.of("login later"),
+                world.catalog.changes.stream()
+                        .filter(change -> change.kind().equals("loss"))
+                        .map(change -> change.from() + " " + change.reason().split(" ", -1)[2])
+                        .toList());
+        world.catalog.awaitOperation(Kind.RESET, State.SUCCEEDED);
     }
 
     @Test
@@ -471,6 +486,11 @@ class DatabaseHistoryTest {
 
         assertTrue(answers.expectMessageClass(HistoryReply.Conflict.class)
                 .message()
+                .endsWith("the moment is gone"));
+        assertTrue(world.catalog
+                .awaitOperation(Kind.RESTORE_POINT, State.FAILED)
+                .error()
+                .orElseThrow()
                 .endsWith("the moment is gone"));
         world.expectWritten(DatabaseEvent.FormerTimelineDeleted.class);
         assertEquals(1, world.store.deleted.get());
@@ -670,6 +690,98 @@ class DatabaseHistoryTest {
                 .contains("older version"));
         Awaitility.await("a writer starts").until(() -> world.started.size() == 2);
         assertFalse(wrote(world, TimelineReplaced.class));
+    }
+
+    @Test
+    void givenABucketThatIsAwayOrAPageserverWithoutTheBuild_whenADatabaseMoves_thenItsWriterGoesOn() {
+        World world = running();
+        histories.bucketAway = true;
+        changeGroup(world, SafekeeperGroup.FIRST, SECOND, false);
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .endsWith("the bucket is away"));
+
+        histories.bucketAway = false;
+        histories.builds = Optional.of(Set.of("17-other"));
+        world.database.tell(
+                new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .contains("no Pageserver of this database has the build bundled"));
+
+        world.catalog.awaitOperation(Kind.MOVE, State.FAILED);
+        world.catalog.awaitOperation(Kind.BUILD_CHANGE, State.FAILED);
+        assertFalse(wrote(world, DatabaseEvent.StoppingStarted.class));
+    }
+
+    @Test
+    void givenSlots_whenTheBuildChanges_thenTheAnswerAndTheRecordAndAnEventNameThem() {
+        World world = running();
+        world.say(new GenerationEvent.Slots(
+                2,
+                new SlotReport(
+                        List.of(new SlotReport.Slot(
+                                "feed", "pgoutput", false, END, END, 0, 0, new SlotReport.Usage(0, ""))),
+                        Map.of())));
+        Awaitility.await("the slot is known")
+                .until(() -> !world.catalog.views.getLast().readers().slots().isEmpty());
+
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal = move(world);
+        TimelineBase base = Samples.RESTORED.timeline();
+        seal.answer()
+                .complete(new HistoryAnswer.SealMade(new Sealed(
+                        "image-on-bundled",
+                        new TimelineBase(
+                                seal.request().timeline(),
+                                base.systemIdentifier(),
+                                base.segmentSize(),
+                                base.start(),
+                                base.firstWal()),
+                        END,
+                        Optional.empty(),
+                        List.of(),
+                        10)));
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+
+        LongOperation answered = world.replies
+                .expectMessageClass(DatabaseReply.Accepted.class)
+                .operation()
+                .orElseThrow();
+        assertEquals(List.of("feed"), answered.losses().stream().map(Loss::name).toList());
+        assertEquals(answered, world.catalog.awaitOperation(Kind.BUILD_CHANGE, State.SUCCEEDED));
+        assertEquals(
+                List.of(Optional.of(answered.id())),
+                world.catalog.changes.stream()
+                        .filter(change -> change.kind().equals("loss"))
+                        .map(DatabaseChange::operationId)
+                        .toList());
+    }
+
+    @Test
+    void givenAFailedMove_thenItsErrorOutlastsTheNextWakeAndTheActor_andEndsWithTheNextSleep() {
+        Instant at = new MutableClock().instant();
+        DatabaseEvent[] journal = {
+            new DatabaseCreated(Samples.spec("db1"), at),
+            BaseMade.of(new Base("image", Samples.BASE), at),
+            new TimelineCreated(at),
+            new DatabaseEvent.RestoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), at),
+            new DatabaseEvent.RestoreFailed("no vector", at)
+        };
+        World world = World.after(KIT, histories.services(0), journal);
+
+        world.wake(2);
+
+        assertEquals(Optional.of("no vector"), world.catalog.views.getLast().lastError());
+        assertEquals(
+                Map.of("1".repeat(32), "no vector"),
+                world.catalog.reportsAfterStart.getFirst().errors());
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.expectState("stopping");
+        world.ended(2, "stopped");
+        world.expectState("stopped");
+        assertEquals(Optional.empty(), world.catalog.views.getLast().lastError());
     }
 
     @Test

@@ -9,10 +9,12 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -33,6 +35,11 @@ final class FakeHistories implements TimelineHistories {
 
     /** What a listing says about the lowest LSN in the window. */
     volatile Optional<Lsn> earliest = Optional.empty();
+
+    /** What a listing says about the Pageserver's builds. */
+    volatile Optional<Set<String>> builds = Optional.empty();
+
+    volatile boolean bucketAway;
 
     /** Its request is the end of the WAL. */
     Call<Lsn, HistoryAnswer.Archived> nextArchive() {
@@ -78,7 +85,10 @@ final class FakeHistories implements TimelineHistories {
     @Override
     public CompletionStage<HistoryAnswer.Listed> commits(
             TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
-        return CompletableFuture.completedStage(
-                new HistoryAnswer.Listed(new Commits(base.end(), Optional.empty(), List.of()), false, earliest));
+        if (bucketAway) {
+            return CompletableFuture.failedStage(new IOException("the bucket is away"));
+        }
+        return CompletableFuture.completedStage(new HistoryAnswer.Listed(
+                new Commits(base.end(), Optional.empty(), List.of()), false, earliest, builds));
     }
 }

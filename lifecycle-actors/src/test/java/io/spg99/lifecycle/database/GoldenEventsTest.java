@@ -89,6 +89,19 @@ class GoldenEventsTest {
     }
 
     @Test
+    void theStateAfterAFailedRestoreAndTheNamesOfSubscriptionsAreRead() throws Exception {
+        DatabaseState state = LifecycleTest.in(Lifecycle.STOPPED);
+        for (DatabaseEvent event : List.of(
+                new DatabaseEvent.TimelineMeasured(
+                        Measures.NONE.withSubscriptions(List.of("orders")), Optional.empty(), Samples.AT),
+                new RestoreStarted("1".repeat(32), new Copy(Samples.SOURCE, true), Samples.AT),
+                new RestoreFailed("the moment is gone", Samples.AT))) {
+            state = DatabaseState.transition(state, event);
+        }
+        check(state, ".failed");
+    }
+
+    @Test
     void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
         Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");

@@ -27,6 +27,8 @@ import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumCommand;
@@ -598,6 +600,8 @@ final class World {
         final List<GenerationEvent.Login> logins = new CopyOnWriteArrayList<>();
         final List<LogLine> log = new CopyOnWriteArrayList<>();
         final List<StatementFigures> executed = new CopyOnWriteArrayList<>();
+        final Map<String, LongOperation> operations = new ConcurrentHashMap<>();
+        final List<OperationReport.Ended> reportsAfterStart = new CopyOnWriteArrayList<>();
         final AtomicInteger loginFailures = new AtomicInteger();
         final AtomicInteger removed = new AtomicInteger();
         final AtomicInteger failures = new AtomicInteger();
@@ -614,6 +618,26 @@ final class World {
             sequences.add(sequence);
             views.add(view);
             return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport report) {
+            return project(view, sequence).whenComplete((done, failure) -> {
+                if (failure == null) {
+                    report.changed().forEach(operation -> operations.put(operation.id(), operation));
+                    report.afterStart().ifPresent(reportsAfterStart::add);
+                }
+            });
+        }
+
+        LongOperation awaitOperation(LongOperation.Kind kind, LongOperation.State state) {
+            return await("the record of " + kind)
+                    .until(
+                            () -> operations.values().stream()
+                                    .filter(operation -> operation.kind() == kind && operation.state() == state)
+                                    .findFirst(),
+                            Optional::isPresent)
+                    .orElseThrow();
         }
 
         @Override

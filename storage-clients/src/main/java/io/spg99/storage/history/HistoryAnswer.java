@@ -4,6 +4,7 @@ import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
+import java.util.Set;
 
 /** The answer to a {@link HistoryCommand}. */
 public sealed interface HistoryAnswer extends StorageMessage {
@@ -32,8 +33,14 @@ public sealed interface HistoryAnswer extends StorageMessage {
      * @param more older notable commits were left out
      * @param earliest a cut at a lower LSN lacks a commit from before the time that was asked for; a Pageserver of an
      *     earlier release does not send it
+     * @param builds the PostgreSQL builds with which this Pageserver can seal; an earlier release does not send them
      */
-    record Listed(Commits commits, boolean more, Optional<Lsn> earliest) implements HistoryAnswer {
+    record Listed(Commits commits, boolean more, Optional<Lsn> earliest, Optional<Set<String>> builds)
+            implements HistoryAnswer {
+
+        public Listed(Commits commits, boolean more, Optional<Lsn> earliest) {
+            this(commits, more, earliest, Optional.empty());
+        }
 
         public Listed(Commits commits, boolean more) {
             this(commits, more, Optional.empty());

@@ -193,7 +193,8 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         return new HistoryAnswer.Listed(
                 new Commits(found.end(), found.lastCommitAt(), listed),
                 listed.size() < found.notable().size(),
-                work.earliest(list.base(), list.since()));
+                work.earliest(list.base(), list.since()),
+                work.builds());
     }
 
     private void sweepUnlessBusy() {

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Port: the work that the {@link HistoryService} has done on its threads. All methods block; an interrupt ends them soon. */
 public interface HistoryWork {
@@ -33,6 +34,11 @@ public interface HistoryWork {
 
     /** See {@link CommitReader#earliest}. Empty means that it is not known. */
     default Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
+        return Optional.empty();
+    }
+
+    /** Returns the names of the PostgreSQL builds with which seals can run. Empty means that they are not known. */
+    default Optional<Set<String>> builds() {
         return Optional.empty();
     }
 

@@ -16,6 +16,7 @@ import java.util.Optional;
  * @param snapshotEnd end of the newest snapshot
  * @param storedBytes what object storage holds of the timeline, archived WAL included, after that snapshot
  * @param slots the logical slots, only for showing them: the timeline itself has their state
+ * @param subscriptions the names of those that have a source, only for showing them; empty if there never was one
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Measures(
@@ -25,7 +26,8 @@ public record Measures(
         Optional<Live> live,
         Optional<Archive> archive,
         Optional<Trim> trim,
-        Optional<List<SlotReport.Slot>> slots) {
+        Optional<List<SlotReport.Slot>> slots,
+        Optional<List<String>> subscriptions) {
 
     public static final Measures NONE = new Measures(Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -72,6 +74,17 @@ public record Measures(
         this(walEnd, snapshotEnd, storedBytes, live, archive, trim, Optional.empty());
     }
 
+    public Measures(
+            Optional<Lsn> walEnd,
+            Optional<Lsn> snapshotEnd,
+            Optional<Long> storedBytes,
+            Optional<Live> live,
+            Optional<Archive> archive,
+            Optional<Trim> trim,
+            Optional<List<SlotReport.Slot>> slots) {
+        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, Optional.empty());
+    }
+
     public Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
         this(walEnd, snapshotEnd, storedBytes, Optional.empty(), Optional.empty(), Optional.empty());
     }
@@ -85,11 +98,12 @@ public record Measures(
                 live.or(before::live),
                 archive.or(before::archive),
                 trim.or(before::trim),
-                slots.or(before::slots));
+                slots.or(before::slots),
+                subscriptions.or(before::subscriptions));
     }
 
     public Measures withWalEnd(Lsn end) {
-        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots);
+        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions);
     }
 
     /** Of two Pageservers one may say later what the other has said before. */
@@ -101,26 +115,42 @@ public record Measures(
                 live,
                 archive,
                 trim,
-                slots);
+                slots,
+                subscriptions);
     }
 
     public Measures withStoredBytes(long bytes) {
-        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots);
+        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots, subscriptions);
     }
 
     public Measures withSlots(List<SlotReport.Slot> changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, trim, Optional.of(List.copyOf(changed)));
+        return new Measures(
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                trim,
+                Optional.of(List.copyOf(changed)),
+                subscriptions);
+    }
+
+    public Measures withSubscriptions(List<String> names) {
+        return new Measures(
+                walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, Optional.of(List.copyOf(names)));
     }
 
     public Measures with(Live changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim, slots);
+        return new Measures(
+                walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim, slots, subscriptions);
     }
 
     public Measures with(Archive changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots);
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots, subscriptions);
     }
 
     public Measures with(Trim changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed), slots);
+        return new Measures(
+                walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed), slots, subscriptions);
     }
 }

@@ -58,7 +58,7 @@ public final class HistoryEventHandler {
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
             case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);
-            case HistoryEvent.BuildsListed listed -> restoration.onBuildsListed(database, listed);
+            case HistoryEvent.MoveProbed probed -> restoration.onMoveProbed(database, probed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
             case HistoryEvent.FormerDeleted deleted -> expiry.onFormerDeleted(database, deleted);
         };

@@ -3,7 +3,6 @@ package io.spg99.lifecycle.database.history;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
-import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.Outcome;
@@ -12,6 +11,9 @@ import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Preflight;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -105,7 +107,7 @@ public final class HistoryQuestions {
         }
         return point.get()
                 .source()
-                .<HistoryReply>map(HistoryReply.Located::new)
+                .map(source -> located(database, source))
                 .orElseGet(() -> new HistoryReply.Unavailable(
                         "the restore point \"" + name + "\" is still being created: try again in a moment"));
     }
@@ -117,8 +119,12 @@ public final class HistoryQuestions {
 
     private static HistoryReply locate(Existing database, Window window, Moment moment) {
         return window.find(database.spec(), moment)
-                .<HistoryReply>map(HistoryReply.Located::new)
+                .map(source -> located(database, source))
                 .orElseGet(window::outside);
+    }
+
+    private static HistoryReply located(Existing database, Source source) {
+        return new HistoryReply.Located(source, database.timelines().isBeforeMask(source));
     }
 
     private HistoryReply notArchived() {
@@ -162,12 +168,9 @@ public final class HistoryQuestions {
                 .exceptionally(HistoryQuestions::unreadable);
     }
 
-    private Optional<HistoryReply> refusal(Existing database) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return Optional.of(new HistoryReply.Conflict("the database is being deleted"));
-        }
-        return database.base().isEmpty()
-                ? Optional.of(new HistoryReply.Conflict("the database is still being created"))
-                : Optional.empty();
+    private static Optional<HistoryReply> refusal(Existing database) {
+        return Preflight.check(Action.BRANCH, StateFacts.forReading(database))
+                .obstacle()
+                .map(obstacle -> new HistoryReply.Conflict(obstacle.message()));
     }
 }

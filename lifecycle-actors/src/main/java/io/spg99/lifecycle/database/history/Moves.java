@@ -1,15 +1,9 @@
 package io.spg99.lifecycle.database.history;
 
-import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.storage.history.SealRequest;
-import io.spg99.storage.wal.SafekeeperGroup;
-import java.util.List;
-import java.util.Optional;
 
 /**
  * Facts about a move, which is a {@link Restoration} that must keep every commit. A database moves to another
@@ -48,17 +42,5 @@ final class Moves {
                 && database.lifecycle() == Lifecycle.CREATING
                 && database.base().isPresent()
                 && database.timelines().restoring().isEmpty();
-    }
-
-    /** Returns why this database cannot make the move, apart from what prevents any restore. */
-    static Optional<String> refusal(Existing database, Measures known, GroupMove move) {
-        SafekeeperGroup group = database.spec().timeline().group();
-        if (!group.equals(move.from())) {
-            return Optional.of("the database has moved to Safekeeper group " + group + " meanwhile");
-        }
-        List<String> slots = known.slots().orElse(List.of()).stream()
-                .map(SlotReport.Slot::name)
-                .toList();
-        return move.lost() || slots.isEmpty() ? Optional.empty() : Optional.of(SealRequest.slotsCannotMove(slots));
     }
 }

@@ -17,6 +17,7 @@ import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
@@ -26,15 +27,22 @@ import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.lifecycle.preflight.Verdict;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -73,15 +81,12 @@ public final class Restoration {
 
     private static final int MOST_ATTEMPTS = 8;
 
-    /** Each of them is in the actor's state. */
-    private static final int MOST_FORMER_TIMELINES = 1000;
-
     private sealed interface Stage {}
 
     /** No seal is running. If one is needed, it begins when {@link Timer#RESTORE_PAUSE} is over. */
     private record Idle() implements Stage {}
 
-    /** A move finds out whether its build exists, before it disturbs any client. */
+    /** A move finds out whether its build and the bucket are there, before it disturbs any client. */
     private record Checking(TimelineId timeline) implements Stage {}
 
     /** A move ends the writer before its seal. See {@link Switching} for {@code frozen}. */
@@ -99,12 +104,16 @@ public final class Restoration {
     private final Stopping stopping;
     private final Archiving archiving;
     private final TimelineSwitch timelineSwitch;
+    private final CatalogProjection projection;
 
     private Stage stage = new Idle();
     private int failures;
 
     /** A move has ended a writer, so the database wakes again afterwards, also without a client. */
     private boolean wakesAfterwards;
+
+    /** This incarnation of the actor has accepted the request. */
+    private boolean begunHere;
 
     private Optional<ActorRef<DatabaseReply>> caller = Optional.empty();
 
@@ -115,7 +124,8 @@ public final class Restoration {
             DatabaseStatus status,
             Stopping stopping,
             Archiving archiving,
-            TimelineSwitch timelineSwitch) {
+            TimelineSwitch timelineSwitch,
+            CatalogProjection projection) {
         this.actor = actor;
         this.pools = pools;
         this.storage = storage;
@@ -123,6 +133,7 @@ public final class Restoration {
         this.stopping = stopping;
         this.archiving = archiving;
         this.timelineSwitch = timelineSwitch;
+        this.projection = projection;
     }
 
     /** Returns true while no writer may start on the current timeline. */
@@ -153,37 +164,70 @@ public final class Restoration {
     }
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
-        Optional<String> refusal = refusal(database)
-                .or(() -> PreparedResets.refusal(database.spec(), restore.from()))
-                .or(() -> PreparedResets.unmasks(database, restore.from()));
+        Copy asked = restore.from();
+        Optional<DatabaseReply> refusal = refusal(database, asked, StateFacts.forReplacing(database, actor.services()));
         if (refusal.isPresent()) {
-            return actor.reply(restore.replyTo(), new DatabaseReply.Conflict(refusal.get()));
+            return actor.reply(restore.replyTo(), refusal.get());
         }
-        Copy from = restore.from()
-                .build()
+        Copy from = asked.build()
                 .map(build -> SealPlans.move(database, build))
-                .orElseGet(() -> PreparedResets.complete(database.spec(), restore.from()));
+                .orElseGet(() -> PreparedResets.complete(database.spec(), asked));
         return start(from, database.spec().timeline().group(), restore.replyTo());
     }
 
     public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
         GroupMove move = change.move();
         if (Moves.isUnderWay(database, move)) {
-            return actor.reply(change.replyTo(), status.accepted(database));
-        }
-        boolean stranded = Moves.isStranded(database, move) && !TimelineFacts.needsRecovery(database, actor.services());
-        Optional<String> refusal = refusal(database)
-                .filter(reason -> !stranded)
-                .or(() -> Moves.refusal(database, storage.known(database), move));
-        if (refusal.isPresent()) {
-            return actor.reply(change.replyTo(), new DatabaseReply.Conflict(refusal.get()));
-        }
-        if (!actor.histories().isReachable()) {
             return actor.reply(
                     change.replyTo(),
-                    new DatabaseReply.Unavailable("a move needs a Pageserver, and none is reachable"));
+                    running(database).isPresent() ? status.acceptedWithOperation(database) : status.accepted(database));
         }
-        return start(SealPlans.move(database, move), move.to(), change.replyTo());
+        boolean stranded = Moves.isStranded(database, move) && !TimelineFacts.needsRecovery(database, actor.services());
+        List<Fact> facts = new ArrayList<>(stranded ? List.of() : StateFacts.forReplacing(database, actor.services()));
+        if (!actor.histories().isReachable()) {
+            facts.add(Fact.Plain.NO_PAGESERVER);
+        }
+        // A database that is still being created has no timeline to describe, and the facts above refuse it.
+        Optional<Copy> from = database.base().map(base -> SealPlans.move(database, move));
+        Optional<DatabaseReply> refusal = from.isPresent()
+                ? refusal(database, from.get(), facts)
+                : Preflight.check(Action.MOVE, facts).obstacle().map(DatabaseReply::of);
+        return refusal.map(reply -> actor.reply(change.replyTo(), reply))
+                .orElseGet(() -> start(from.orElseThrow(), move.to(), change.replyTo()));
+    }
+
+    private Optional<DatabaseReply> refusal(Existing database, Copy asked, List<Fact> more) {
+        List<Fact> facts = Stream.concat(more.stream(), StateFacts.ofRequest(database, asked).stream())
+                .toList();
+        return check(database, Action.of(asked, database.spec().databaseId()), facts)
+                .obstacle()
+                .map(DatabaseReply::of);
+    }
+
+    /** Adds the database's slots and subscriptions to the facts. */
+    private Verdict check(Existing database, Action action, List<? extends Fact> facts) {
+        return Preflight.check(
+                action,
+                Stream.concat(facts.stream(), StateFacts.ofReplication(storage.known(database)).stream())
+                        .toList());
+    }
+
+    private Action action(Existing database) {
+        return running(database)
+                .map(from -> Action.of(from, database.spec().databaseId()))
+                .orElse(Action.RECOVERY);
+    }
+
+    /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
+    private void noteLosses(Existing database) {
+        List<String> logins =
+                stage instanceof Switching switching ? switching.made().missingLogins() : List.of();
+        status.operations()
+                .setLosses(check(
+                                database,
+                                action(database),
+                                logins.stream().map(Fact.MissingLogin::new).toList())
+                        .losses());
     }
 
     private Step.Go start(Copy from, SafekeeperGroup group, ActorRef<DatabaseReply> replyTo) {
@@ -191,33 +235,21 @@ public final class Restoration {
                 Moves.describe(from) + " requested",
                 state -> {
                     failures = 0;
+                    begunHere = true;
                     actor.log().info("{} requested", Moves.describe(from));
+                    noteLosses(state);
+                    projection.project(state);
                     caller = Optional.of(replyTo);
                     actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
                 },
                 new RestoreStarted(SealPlans.id(UUID.randomUUID()).in(group).value(), from, actor.now()));
     }
 
-    private Optional<String> refusal(Existing database) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return Optional.of("the database is being deleted");
-        }
-        if (TimelineFacts.isBeingReplaced(database, actor.services())) {
-            return Optional.of("the database is being restored already: wait until that is over");
-        }
-        if (database.lifecycle() == Lifecycle.CREATING) {
-            return Optional.of("the database is still being created");
-        }
-        return database.timelines().former().size() < MOST_FORMER_TIMELINES
-                ? Optional.empty()
-                : Optional.of(
-                        "the database's history has " + MOST_FORMER_TIMELINES
-                                + " restores, which is the limit: shorten its history_retention, or wait until some have left it");
-    }
-
     /** Tells the caller how things stand, if one waits. */
     void answer(Existing database) {
-        answer(status.accepted(database));
+        if (caller.isPresent()) {
+            answer(status.acceptedWithOperation(database));
+        }
     }
 
     void answer(DatabaseReply reply) {
@@ -244,36 +276,31 @@ public final class Restoration {
     }
 
     private void begin(Existing database, SealRequest request) {
-        if (groupMove(database).isPresent()) {
+        if (leavesLostGroup(database)) {
             startQuiescing(database);
-            return;
-        }
-        if (request.build().isEmpty()) {
+        } else if (running(database).filter(Moves::isMove).isEmpty()) {
             seal(database, request);
-            return;
+        } else {
+            stage = new Checking(request.timeline());
+            actor.pipe(
+                    () -> MoveProbe.facts(actor, database, request.build(), begunHere && failures == 0),
+                    outcome -> new HistoryEvent.MoveProbed(request.timeline(), outcome));
         }
-        stage = new Checking(request.timeline());
-        actor.pipe(
-                () -> actor.services().timelines().builds(),
-                outcome -> new HistoryEvent.BuildsListed(request.timeline(), outcome));
     }
 
     // ---- before the seal of a move ------------------------------------------------------------------------------
 
-    Step.Go onBuildsListed(Existing database, HistoryEvent.BuildsListed listed) {
-        if (!stage.equals(new Checking(listed.timeline()))) {
-            return actor.ignoreStale(listed);
+    Step.Go onMoveProbed(Existing database, HistoryEvent.MoveProbed probed) {
+        if (!stage.equals(new Checking(probed.timeline()))) {
+            return actor.ignoreStale(probed);
         }
-        if (!(listed.outcome() instanceof Outcome.Ok<Set<String>> builds)) {
-            return onSealFailed(database, Outcome.why(listed.outcome()), false);
+        if (!(probed.outcome() instanceof Outcome.Ok<List<Fact>> facts)) {
+            return onSealFailed(database, Outcome.why(probed.outcome()), false);
         }
-        if (movesTo(database).filter(builds.value()::contains).isEmpty()) {
-            return fail(
-                    database,
-                    "no compute node has that build, only " + String.join(", ", builds.value())
-                            + "; 'spg99 postgres add' adds one");
-        }
-        return Step.act(() -> startQuiescing(database));
+        return check(database, action(database), facts.value())
+                .obstacle()
+                .map(obstacle -> fail(database, obstacle.message()))
+                .orElseGet(() -> Step.act(() -> startQuiescing(database)));
     }
 
     private void startQuiescing(Existing database) {
@@ -315,7 +342,11 @@ public final class Restoration {
         stage = new Sealing(request.timeline());
         actor.pipe(
                 () -> Seals.keepingOwnPasswords(actor, request)
-                        .thenCompose(complete -> Seals.make(actor, complete, loginsOf)),
+                        .thenCompose(complete -> Seals.make(actor, complete, loginsOf))
+                        .thenCompose(result ->
+                                loginsOf.isPresent() && request.build().isEmpty()
+                                        ? Seals.withMissingLogins(actor, result)
+                                        : CompletableFuture.completedStage(result)),
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
@@ -339,6 +370,7 @@ public final class Restoration {
         }
         return Step.act(() -> {
             stage = new Switching(made, false);
+            noteLosses(database);
             actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
         });
     }
@@ -359,6 +391,7 @@ public final class Restoration {
         stage = new Idle();
         status.setRestoreTrouble(
                 Optional.of((recovery ? "cannot recover the database: " : "the restore is delayed: ") + reason));
+        projection.project(database);
         if (refused) {
             pools.refuseUnrecoverable(database);
         }
@@ -410,6 +443,7 @@ public final class Restoration {
     }
 
     private Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
+        noteLosses(database);
         return timelineSwitch.replace(database, sealed, replacement, formerEnd).andThen(state -> {
             end();
             wakeAgain();

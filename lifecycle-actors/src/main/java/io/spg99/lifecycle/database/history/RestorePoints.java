@@ -193,7 +193,7 @@ final class RestorePoints {
 
     private Step.Go giveUp(RestorePoint point, String reason) {
         actor.log().warn("cannot create a restore point: name={} reason={}", point.name(), reason);
-        return remove(point, "cannot be created: " + reason);
+        return remove(point, RestorePoint.CANNOT_BE_CREATED + reason);
     }
 
     /** @param what completes a sentence about the point */

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.message;
 
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.quorum.QuorumEvent;
@@ -7,8 +8,8 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.pekko.Done;
 
 /** The messages that a Database actor's history parts send to it. A result for another timeline is stale. */
@@ -35,6 +36,6 @@ public sealed interface HistoryEvent {
 
     record FormerDeleted(TimelineId timeline, Outcome<Done> outcome) implements HistoryEvent {}
 
-    /** The names of the cluster's PostgreSQL builds, for the move that makes this timeline. */
-    record BuildsListed(TimelineId timeline, Outcome<Set<String>> outcome) implements HistoryEvent {}
+    /** What other nodes have said about the move that makes this timeline. */
+    record MoveProbed(TimelineId timeline, Outcome<List<Fact>> outcome) implements HistoryEvent {}
 }

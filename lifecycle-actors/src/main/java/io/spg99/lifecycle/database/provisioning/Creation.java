@@ -204,7 +204,7 @@ public final class Creation {
         if (hasOtherLogins(database)) {
             demand.deferWake();
         }
-        answerCallers(status.accepted(database));
+        answerCallers(status.acceptedWithOperation(database));
         stopping.onStopped();
     }
 }

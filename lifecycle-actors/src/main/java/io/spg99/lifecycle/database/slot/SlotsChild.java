@@ -41,6 +41,11 @@ public final class SlotsChild {
         return !names(before).equals(names(report.slots()));
     }
 
+    /** Subscriptions are kept beside the slots, because the same operations end them. */
+    public void onSubscriptions(Existing database, List<String> names) {
+        storage.onSubscriptions(database, names);
+    }
+
     /** A writer without logical replication has removed all slots when it is configured. */
     public void onConfigured(Existing database, int version) {
         if (!GenerationSpec.isLogical(version)

@@ -13,8 +13,11 @@ import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.OperationReport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -38,9 +41,13 @@ public final class CatalogProjection {
     private final StorageProgress storage;
     private final DatabaseStatus status;
     private final StateChangePublisher stateChanges;
+    private final OperationTracker operations;
 
     /** A write is in progress. There is at most one. */
     private boolean writing;
+
+    /** What that write says about the long operations. */
+    private OperationReport report = OperationReport.NONE;
 
     /** The view has changed since that write began. */
     private boolean writeAgain;
@@ -59,10 +66,25 @@ public final class CatalogProjection {
         this.storage = storage;
         this.status = status;
         this.stateChanges = stateChanges;
+        this.operations = status.operations();
+    }
+
+    public void onRecovered(Existing database) {
+        operations.onRecovered(database);
+        project(database);
     }
 
     public void onPersisted(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
-        stateChanges.note(before, after, events, reason);
+        Optional<LongOperation> earlier = operations.ofTimeline();
+        if (after instanceof Existing database) {
+            operations.onPersisted(database, events, reason);
+        }
+        stateChanges.note(
+                before,
+                after,
+                events,
+                reason,
+                operations.ofTimeline().filter(now -> now.endedAt().isEmpty() || !earlier.equals(Optional.of(now))));
         if (isWakeByClient(before, after)) {
             actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
         } else {
@@ -93,8 +115,9 @@ public final class CatalogProjection {
         }
         writing = true;
         writeAgain = false;
+        report = operations.report(database);
         CompletionStage<Done> written = Outcome.attempt(
-                () -> actor.services().catalog().project(status.view(database), status.sequenceNumber()));
+                () -> actor.services().catalog().project(status.view(database), status.sequenceNumber(), report));
         actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));
     }
 
@@ -102,6 +125,7 @@ public final class CatalogProjection {
         writing = false;
         switch (outcome) {
             case Outcome.Ok<Done> ok -> {
+                operations.onReported(report);
                 if (writeAgain) {
                     project(database);
                 } else if (measuresDue

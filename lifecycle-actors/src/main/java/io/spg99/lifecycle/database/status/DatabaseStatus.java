@@ -26,6 +26,7 @@ import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
@@ -46,6 +47,7 @@ public final class DatabaseStatus {
     private final Autoscaling autoscaling;
     private final ReplicasChild replicas;
     private final LongSupplier sequenceNumber;
+    private final OperationTracker operations;
 
     /** The number of client connections, as the pools last reported it. */
     private int connections;
@@ -72,6 +74,7 @@ public final class DatabaseStatus {
         this.autoscaling = autoscaling;
         this.replicas = replicas;
         this.sequenceNumber = sequenceNumber;
+        this.operations = new OperationTracker(actor);
     }
 
     /** Asks the pools and the quorum for current values. {@link #onInspected} then replies. */
@@ -102,6 +105,15 @@ public final class DatabaseStatus {
         return new DatabaseReply.Accepted(view(database), sequenceNumber());
     }
 
+    /** Returns the reply to a request for a branch, a restore or a move, with the record of that operation. */
+    public DatabaseReply acceptedWithOperation(Existing database) {
+        return new DatabaseReply.Accepted(view(database), sequenceNumber(), operations.ofTimeline());
+    }
+
+    public OperationTracker operations() {
+        return operations;
+    }
+
     /** Returns {@code step}, followed by the reply that the request was accepted, with the state after the step. */
     public Step.Go acceptAfter(Step.Go step, ActorRef<DatabaseReply> replyTo) {
         return step.andThen(state -> actor.answer(replyTo, accepted(state)));
@@ -127,11 +139,13 @@ public final class DatabaseStatus {
 
     private ReadersView readers(Existing database) {
         return replicas.addTo(ReadersView.of(database.spec().tunables().readers()))
-                .withSlots(SlotViews.of(database, storage.known(database)));
+                .withSlots(SlotViews.of(database, storage.known(database)))
+                .withSubscriptions(storage.known(database).subscriptions().orElse(List.of()));
     }
 
     public void setRestoreTrouble(Optional<String> reason) {
         restoreTrouble = reason;
+        reason.ifPresent(operations::setProgress);
     }
 
     private HistoryView history(Existing database) {

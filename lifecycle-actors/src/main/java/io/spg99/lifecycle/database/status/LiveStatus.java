@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.status;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -62,7 +63,11 @@ record LiveStatus(
                 tunables.autoscale(),
                 tunables.minProfile(),
                 tunables.maxProfile(),
-                trouble.or(database::lastError),
+                trouble.or(database::lastError)
+                        .or(() -> database.timelines()
+                                .failed()
+                                .filter(Timelines.Failure::current)
+                                .map(Timelines.Failure::reason)),
                 new HistoryPlan(database, all).storedBytes(),
                 all.walEnd().map(Lsn::toString),
                 all.snapshotEnd().map(Lsn::toString),

@@ -6,9 +6,11 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LongOperation;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -47,8 +49,20 @@ public final class StateChangePublisher {
      * Logs the changes from one state to another. {@link #announce} sends them to the catalog.
      *
      * @param events the events that led from {@code before} to {@code after}
+     * @param operation the branch, restore, move or recovery that ran before or runs after them
      */
-    void note(DatabaseState before, DatabaseState after, List<DatabaseEvent> events, String reason) {
+    void note(
+            DatabaseState before,
+            DatabaseState after,
+            List<DatabaseEvent> events,
+            String reason,
+            Optional<LongOperation> operation) {
+        if (events.stream().anyMatch(DatabaseEvent.TimelineReplaced.class::isInstance)) {
+            operation.ifPresent(replacing -> replacing
+                    .losses()
+                    .forEach(loss -> note(
+                            before, after, "loss", loss.kind(), "lost", loss.message(), Optional.of(replacing.id()))));
+        }
         if (before.lifecycle() != after.lifecycle()) {
             note(
                     before,
@@ -56,7 +70,8 @@ public final class StateChangePublisher {
                     "state",
                     before.lifecycle().word(),
                     after.lifecycle().word(),
-                    reason);
+                    reason,
+                    operation.map(LongOperation::id));
         }
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
             noteScale(from, events, reason);
@@ -75,19 +90,35 @@ public final class StateChangePublisher {
                             "scale_state",
                             at.scaleState().name(),
                             next.scaleState().name(),
-                            reason);
+                            reason,
+                            Optional.of(StateOperations.handoffId(next)));
                 }
                 at = next;
             }
         }
     }
 
-    private void note(DatabaseState before, DatabaseState after, String kind, String from, String to, String reason) {
+    private void note(
+            DatabaseState before,
+            DatabaseState after,
+            String kind,
+            String from,
+            String to,
+            String reason,
+            Optional<String> operationId) {
         log.accept(from + " -> " + to + ", " + reason);
         if ((after instanceof Existing ? after : before) instanceof Existing database) {
             DatabaseSpec spec = database.spec();
             noted.add(new DatabaseChange(
-                    clock.instant(), kind, spec.databaseId(), spec.tenant(), spec.name(), from, to, reason));
+                    clock.instant(),
+                    kind,
+                    spec.databaseId(),
+                    spec.tenant(),
+                    spec.name(),
+                    from,
+                    to,
+                    reason,
+                    operationId));
         }
     }
 

@@ -37,6 +37,31 @@ public final class Seals {
         });
     }
 
+    /** Adds the roles that can log in now, and cannot on the sealed timeline. */
+    public static CompletionStage<SealResult> withMissingLogins(DatabaseContext actor, SealResult result) {
+        if (!(result instanceof SealResult.Made made)) {
+            return CompletableFuture.completedStage(result);
+        }
+        return actor.services()
+                .catalog()
+                .loginsOf(actor.id())
+                .thenCompose(before -> before.isEmpty()
+                        ? CompletableFuture.completedStage(result)
+                        : actor.services()
+                                .timelines()
+                                .logins(made.sealed().base().timeline())
+                                .thenApply(after -> new SealResult.Made(
+                                        made.sealed(),
+                                        made.broughtBack(),
+                                        after.map(kept -> BroughtBack.missing(
+                                                        before.stream()
+                                                                .map(Seals::roleLogin)
+                                                                .toList(),
+                                                        kept,
+                                                        actor.now()))
+                                                .orElse(List.of()))));
+    }
+
     /** Adds the passwords that were set in the database to the request for its reset. Other requests stay the same. */
     public static CompletionStage<SealRequest> keepingOwnPasswords(DatabaseContext actor, SealRequest request) {
         if (!request.contents().isBranch()) {

@@ -99,6 +99,12 @@ public final class StorageProgress {
         measures = measures.withSlots(slots);
     }
 
+    public void onSubscriptions(Existing database, List<String> names) {
+        if (!known(database).subscriptions().orElse(List.of()).equals(names)) {
+            measures = measures.withSubscriptions(names);
+        }
+    }
+
     public void onTrimmed(Existing database, Measures.Trim trim, long liveBytes) {
         Measures known = known(database);
         measures = measures.with(trim);

@@ -305,7 +305,7 @@ public final class Stopping {
 
     private Step.Go stopWriter(Existing database, StopCause cause, PoolsCommand gone) {
         return Step.go(
-                "stop: cause=" + cause,
+                cause.reason(),
                 state -> {
                     meter.ends(
                             database.generation(),
@@ -345,7 +345,7 @@ public final class Stopping {
         requests.abandon();
         actor.timers().cancel(Timer.BOOT_DEADLINE);
         actor.timers().cancel(Timer.RETRY);
-        String reason = "start cancelled: cause=" + cause;
+        String reason = "the start was cancelled, because " + cause.reason();
         StoppingStarted started = new StoppingStarted(database.generation(), cause, actor.now());
         return computes.hasWriter()
                 ? Step.go(reason, state -> computes.killWriter(), started)

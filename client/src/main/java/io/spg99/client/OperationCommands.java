@@ -1,0 +1,140 @@
+package io.spg99.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** {@code spg99 operations}, and the waits of the commands that begin a long operation. */
+final class OperationCommands {
+
+    private static final String PATH = "/v2/operations";
+    private static final String DEFAULT_LIMIT = "20";
+
+    private OperationCommands() {}
+
+    static Command list() {
+        return Command.of(
+                        "operations",
+                        "[TENANT/DB]",
+                        "List restores, moves, imports and other long operations, newest first.",
+                        OperationCommands::list)
+                .option("--state running|succeeded|failed|cancelled", "List only operations in this state.")
+                .option("--limit N", "How many to list (default: " + DEFAULT_LIMIT + ", at most 500).")
+                .option("--id ID", "Show only this operation, with all of its fields.")
+                .examples("", "acme/shop", "--state failed");
+    }
+
+    private static void list(Call call) {
+        if (call.has("--id")) {
+            Json operation = call.api().get(PATH + Api.path(call.required("--id")));
+            if (call.output().isTable()) {
+                sayLosses(call, operation);
+                operation.fields().remove("losses");
+            }
+            call.output().one(operation);
+            return;
+        }
+        List<String> query =
+                new ArrayList<>(List.of("limit", call.value("--limit").orElse(DEFAULT_LIMIT)));
+        call.optionalArgument(0)
+                .ifPresent(
+                        name -> query.addAll(List.of("database", call.database().toString())));
+        call.value("--state").ifPresent(state -> query.addAll(List.of("state", state)));
+        List<Json> operations = call.api()
+                .get(Api.query(PATH, query.toArray(String[]::new)))
+                .get("items")
+                .items();
+        if (operations.isEmpty() && call.optionalArgument(0).isPresent()) {
+            // A mistyped name then gets its error. A deleted database still has its operations.
+            call.api().get(call.database().path());
+        }
+        if (call.output().isTable()) {
+            operations.forEach(
+                    operation -> operation.with("name", name(operation)).with("note", note(operation)));
+        }
+        call.output()
+                .list(
+                        operations,
+                        "ID=id",
+                        "STARTED=started_at",
+                        "KIND=kind",
+                        "DATABASE=name",
+                        "TARGET=target",
+                        "STATE=state",
+                        "NOTE=note");
+    }
+
+    private static Json name(Json operation) {
+        return operation.get("tenant").isNull()
+                ? Json.NULL
+                : Json.of(operation.get("tenant").text() + "/"
+                        + operation.get("database").text());
+    }
+
+    private static Json note(Json operation) {
+        List<String> losses = operation.get("losses").items().stream()
+                .map(loss -> loss.get("kind").text() + " " + loss.get("name").text())
+                .toList();
+        return Stream.of(operation.get("error"), operation.get("progress"))
+                .filter(text -> !text.isNull())
+                .findFirst()
+                .orElseGet(() -> losses.isEmpty() ? Json.NULL : Json.of("lost: " + Cells.some(losses)));
+    }
+
+    /**
+     * Waits until the operation that an answer names has ended, and returns its record. It returns nothing if there is
+     * no record, as on a server of an earlier release. The caller then has to watch the object itself.
+     */
+    static Optional<Json> awaitEnd(Call call, String what, Json accepted) {
+        Json id = accepted.get("operation_id");
+        if (id.isNull()) {
+            return Optional.empty();
+        }
+        Json running = Json.object().with("state", "running");
+        return Watch.until(
+                call,
+                what,
+                running,
+                () -> look(call, id.text(), running),
+                now -> now.filter(operation -> operation.get("state").text().equals("running"))
+                        .isEmpty());
+    }
+
+    /** The same, and it fails with the operation's error unless that has succeeded. */
+    static Optional<Json> awaitSuccess(Call call, String what, Json accepted) {
+        Optional<Json> ended = awaitEnd(call, what, accepted);
+        ended.filter(operation -> !operation.get("state").text().equals("succeeded"))
+                .ifPresent(operation -> {
+                    throw Failure.failed(what + ": " + operation.get("error").text());
+                });
+        return ended;
+    }
+
+    /** The operation goes on while the API or its catalog is away. */
+    private static Optional<Json> look(Call call, String id, Json running) {
+        try {
+            return call.api().find(PATH + Api.path(id));
+        } catch (Failure e) {
+            if (e.isTemporary()) {
+                return Optional.of(running);
+            }
+            throw e;
+        }
+    }
+
+    /** Returns the sentences about what the operation would lose, each after a space. An earlier release names nothing. */
+    static String expectedLosses(Call call, String operation) {
+        return call.api().find(Api.query(call.database().path() + "/losses", "operation", operation)).stream()
+                .flatMap(answer -> answer.get("losses").items().stream())
+                .map(loss -> " " + loss.get("message").text())
+                .collect(Collectors.joining());
+    }
+
+    static void sayLosses(Call call, Json answer) {
+        answer.get("losses")
+                .items()
+                .forEach(loss -> call.caller().say(loss.get("message").text()));
+    }
+}

@@ -1,0 +1,237 @@
+package io.spg99.lifecycle.catalog;
+
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.apache.pekko.Done;
+
+/** The records of long operations. An outcome stays for {@link #KEPT_DAYS} days. */
+public final class OperationRows {
+
+    public static final int KEPT_DAYS = 30;
+
+    /** @param tenantId empty for an operation of the platform */
+    public record Row(LongOperation operation, Optional<String> tenantId) {}
+
+    /** @param database the names of a tenant and of one of its databases */
+    public record Filter(
+            Optional<String> tenantId, Optional<List<String>> database, Optional<State> state, Optional<Kind> kind) {}
+
+    /**
+     * Nobody can resume a table restore or an import, so it counts as failed once its runner is silent. If the runner was
+     * only cut off, its next report corrects that. No runner could report while the catalog was down.
+     */
+    private static final String SHOWN = """
+            (SELECT o.id, kind, tenant_id, tenant, database_id, database, target, losses, started_at,
+                    CASE WHEN silent THEN 'failed' ELSE state END AS state,
+                    CASE WHEN NOT silent THEN progress END AS progress,
+                    CASE WHEN silent THEN heard_at ELSE ended_at END AS ended_at,
+                    CASE WHEN NOT silent THEN error WHEN kind = 'import' THEN 'the client that ran the import no longer reports'
+                         ELSE '%s' END AS error
+             FROM catalog.operation o, LATERAL (SELECT state = 'running' AND kind IN ('table_restore', 'import') AND heard_at IS NOT NULL
+                 AND greatest(heard_at, pg_postmaster_start_time()) < now() - interval '1 minute' AS silent) s) shown
+            """.formatted(TableRestoreRows.SILENT);
+
+    /** A late report neither restarts an operation nor begins one for a database that is gone. */
+    private static final String PROJECT = """
+            INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
+                progress, error, losses, started_at, ended_at, sequence)
+            SELECT id, kind, state, (SELECT t.id FROM catalog.tenant t WHERE t.name = tenant), tenant, database_id, database,
+                   target, progress, error, losses, started_at, ended_at, ?
+            FROM jsonb_populate_recordset(NULL::catalog.operation, ?::jsonb) reported
+            WHERE state <> 'running' OR EXISTS (SELECT FROM catalog.database d WHERE d.id = database_id)
+            ON CONFLICT (id) DO UPDATE SET state = excluded.state, progress = excluded.progress, error = excluded.error,
+                ended_at = excluded.ended_at, sequence = excluded.sequence,
+                losses = CASE WHEN excluded.losses = '[]' AND excluded.state IN ('running', 'succeeded') THEN known.losses ELSE excluded.losses END
+            WHERE known.sequence <= excluded.sequence AND (known.state = 'running' OR excluded.state <> 'running')""";
+
+    private static final String END_ORPHANS = """
+            UPDATE catalog.operation SET progress = NULL, ended_at = now(),
+                state = CASE WHEN id = ANY (succeeded) THEN 'succeeded' ELSE 'failed' END,
+                losses = CASE WHEN id = ANY (succeeded) THEN losses ELSE '[]' END,
+                error = CASE WHEN id <> ALL (succeeded) THEN coalesce(errors ->> id, 'the node that ran the operation was lost') END
+            FROM (SELECT ?::text[] AS succeeded, ?::jsonb AS errors) journal
+            WHERE database_id = ? AND state = 'running' AND sequence <= ? AND id <> ALL (?::text[])""";
+
+    private static final String FORGET = """
+            DELETE FROM catalog.operation WHERE id IN (
+                SELECT id FROM catalog.operation
+                WHERE started_at < now() - interval '%1$d days' AND coalesce(ended_at, heard_at) < now() - interval '%1$d days'
+                ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
+
+    private final Sql sql;
+
+    OperationRows(Sql sql) {
+        this.sql = sql;
+    }
+
+    /** Stores the report of a Database actor, in the transaction that stores its view. */
+    static void project(Connection connection, String databaseId, long sequence, OperationReport report)
+            throws SQLException {
+        if (!report.changed().isEmpty()) {
+            update(
+                    connection,
+                    PROJECT,
+                    sequence,
+                    Json.MAPPER.valueToTree(report.changed()).toString());
+        }
+        if (report.changed().stream().anyMatch(operation -> operation.state() != State.RUNNING)) {
+            forgetOld(connection);
+        }
+        if (report.afterStart().isPresent()) {
+            OperationReport.Ended ended = report.afterStart().get();
+            update(
+                    connection,
+                    END_ORPHANS,
+                    ended.succeeded().toArray(String[]::new),
+                    Json.MAPPER.valueToTree(ended.errors()).toString(),
+                    databaseId,
+                    sequence,
+                    report.changed().stream().map(LongOperation::id).toArray(String[]::new));
+        }
+    }
+
+    static void forgetOld(Connection connection) throws SQLException {
+        update(connection, FORGET);
+    }
+
+    /** Cancels what still runs when a database's row is removed. */
+    static void cancelAll(Connection connection, String databaseId) throws SQLException {
+        update(
+                connection,
+                "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, losses = '[]', ended_at = now(),"
+                        + " error = 'the database was deleted' WHERE database_id = ? AND state = 'running'",
+                databaseId);
+    }
+
+    /** Returns the ID of the running operation of this kind on a node or a group, and begins one if there is none. */
+    public CompletionStage<String> begin(Kind kind, String target) {
+        return sql.transaction(connection -> {
+            query(connection, "SELECT pg_advisory_xact_lock(hashtext(?))", row -> true, "operation " + target);
+            forgetOld(connection);
+            List<String> running = query(
+                    connection,
+                    "SELECT id FROM catalog.operation WHERE state = 'running' AND database_id IS NULL AND kind = ? AND target = ?",
+                    row -> row.getString(1),
+                    kind.word(),
+                    target);
+            return running.isEmpty()
+                    ? query(
+                                    connection,
+                                    "INSERT INTO catalog.operation (kind, target) VALUES (?, ?) RETURNING id",
+                                    row -> row.getString(1),
+                                    kind.word(),
+                                    target)
+                            .getFirst()
+                    : running.getFirst();
+        });
+    }
+
+    /** Returns the running operations that belong to no database. */
+    public CompletionStage<List<LongOperation>> runningOnPlatform() {
+        return sql.transaction(connection -> query(
+                connection,
+                "SELECT * FROM catalog.operation WHERE state = 'running' AND database_id IS NULL",
+                row -> row(row).operation()));
+    }
+
+    /** Stores the progress or the outcome of an operation, unless it has an outcome already. */
+    public CompletionStage<Done> advance(LongOperation operation) {
+        return sql.transaction(connection -> {
+            update(
+                    connection,
+                    "UPDATE catalog.operation SET state = ?, progress = ?, error = ?, ended_at = ?::timestamptz WHERE id = ? AND state = 'running'",
+                    operation.state().word(),
+                    operation.progress().orElse(null),
+                    operation.error().orElse(null),
+                    operation.endedAt().orElse(null),
+                    operation.id());
+            return Done.getInstance();
+        });
+    }
+
+    /** Ends the drain or the recovery of a group that has no database left. */
+    public CompletionStage<Done> groupIsEmpty(SafekeeperGroup group) {
+        return sql.transaction(connection -> {
+            update(
+                    connection,
+                    "UPDATE catalog.operation SET state = 'succeeded', progress = NULL, ended_at = now()"
+                            + " WHERE state = 'running' AND database_id IS NULL AND kind IN ('group_drain', 'group_recovery') AND target = ?"
+                            + " AND NOT EXISTS (SELECT FROM catalog.database d WHERE " + GroupRows.GROUP + " = ?)",
+                    group.toString(),
+                    group.number());
+            return Done.getInstance();
+        });
+    }
+
+    public CompletionStage<Optional<Row>> find(String id) {
+        return sql.transaction(connection ->
+                query(connection, "SELECT * FROM " + SHOWN + "WHERE id = ?", OperationRows::row, id).stream()
+                        .findFirst());
+    }
+
+    /** Lists the newest first. A name means the database that has it now, and those that had it earlier. */
+    public CompletionStage<Page<LongOperation>> list(Filter filter, int limit, long offset) {
+        List<Object> values = new ArrayList<>();
+        StringBuilder from = new StringBuilder(" FROM " + SHOWN + "WHERE true");
+        BiConsumer<String, List<String>> require = (condition, given) -> {
+            from.append(" AND ").append(condition);
+            values.addAll(given);
+        };
+        filter.tenantId().ifPresent(id -> require.accept("tenant_id = ?", List.of(id)));
+        filter.state().ifPresent(state -> require.accept("state = ?", List.of(state.word())));
+        filter.kind().ifPresent(kind -> require.accept("kind = ?", List.of(kind.word())));
+        filter.database()
+                .ifPresent(
+                        names -> require.accept("""
+                ((tenant = ? AND database = ?) OR database_id = (
+                    SELECT d.id FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id WHERE t.name = ? AND d.name = ?))""", List.of(names.get(0), names.get(1), names.get(0), names.get(1))));
+        return sql.transaction(connection -> new Page<>(
+                query(
+                        connection,
+                        "SELECT *" + from + " ORDER BY started_at DESC, id LIMIT " + limit + " OFFSET " + offset,
+                        row -> row(row).operation(),
+                        values.toArray()),
+                query(connection, "SELECT count(*)" + from, row -> row.getLong(1), values.toArray())
+                        .getFirst()));
+    }
+
+    private static Row row(ResultSet row) throws SQLException {
+        return new Row(
+                new LongOperation(
+                        row.getString("id"),
+                        Kind.valueOf(row.getString("kind").toUpperCase(Locale.ROOT)),
+                        State.valueOf(row.getString("state").toUpperCase(Locale.ROOT)),
+                        text(row, "tenant"),
+                        text(row, "database"),
+                        text(row, "database_id"),
+                        text(row, "target"),
+                        text(row, "progress"),
+                        text(row, "error"),
+                        List.of(DatabaseRows.read(row.getString("losses"), Loss[].class)),
+                        row.getTimestamp("started_at").toInstant(),
+                        Optional.ofNullable(row.getTimestamp("ended_at")).map(Timestamp::toInstant)),
+                text(row, "tenant_id"));
+    }
+
+    private static Optional<String> text(ResultSet row, String column) throws SQLException {
+        return Optional.ofNullable(row.getString(column));
+    }
+}

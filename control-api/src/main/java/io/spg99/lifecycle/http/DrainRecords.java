@@ -1,0 +1,154 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.OperationRows;
+import io.spg99.lifecycle.group.GroupView;
+import io.spg99.lifecycle.group.Groups;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCode;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the records of the drains of nodes and groups. The cluster does that work by itself, also while the catalog is
+ * away. So a record is brought up to date when it is read, and before a request changes what it is about.
+ */
+final class DrainRecords {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DrainRecords.class);
+
+    /** A node can be drained while the catalog is away. The drain then has no record. */
+    private static final Duration CATALOG_LIMIT = Duration.ofSeconds(3);
+
+    /** Another control node may need this long to hear that a node is drained. */
+    private static final Duration GOSSIP_TIME = Duration.ofSeconds(30);
+
+    private static final Set<String> WITHOUT_DATABASES = Set.of("drained", "stopped", "down");
+
+    private final OperationRows rows;
+    private final ClusterNodes nodes;
+    private final Groups groups;
+
+    DrainRecords(ApiServices services) {
+        this.rows = services.catalog().operations();
+        this.nodes = services.nodes();
+        this.groups = new Groups(services.catalog().groups(), services.health().groups());
+    }
+
+    CompletionStage<Void> refresh() {
+        return refresh(Optional.empty());
+    }
+
+    /** @param changed the node that this control node has just changed */
+    private CompletionStage<Void> refresh(Optional<String> changed) {
+        return rows.runningOnPlatform()
+                .thenCompose(running -> CompletableFuture.allOf(running.stream()
+                        .map(drain -> now(drain, changed)
+                                .thenCompose(now -> now.equals(drain)
+                                        ? CompletableFuture.completedStage(Done.getInstance())
+                                        : rows.advance(now))
+                                .toCompletableFuture())
+                        .toArray(CompletableFuture<?>[]::new)));
+    }
+
+    /** Runs before a request changes a node or a group, which may hide how its last drain has ended. It never fails. */
+    CompletionStage<?> beforeChange() {
+        return orNothing(refresh().thenApply(done -> Optional.empty()));
+    }
+
+    /** Returns the record of the drain that the request has begun or joined. It never fails. */
+    CompletionStage<Optional<String>> afterChange(String target, Optional<Kind> begun) {
+        return orNothing(refresh(Optional.of(target))
+                .thenCompose(done -> begun.isEmpty()
+                        ? CompletableFuture.completedStage(Optional.empty())
+                        : rows.begin(begun.get(), target).thenApply(Optional::of)));
+    }
+
+    static HttpResponse answer(StatusCode status, Object subject, Optional<String> operationId) {
+        ObjectNode json = Json.MAPPER.valueToTree(subject);
+        operationId.ifPresent(id -> json.put(OperationRoutes.FIELD, id));
+        HttpResponse response = Responses.json(status, json);
+        return operationId
+                .map(id -> response.addAttribute(OperationLog.BEGUN, new OperationLog.Begun(id, List.of())))
+                .orElse(response);
+    }
+
+    private static CompletionStage<Optional<String>> orNothing(CompletionStage<Optional<String>> work) {
+        return work.toCompletableFuture()
+                .orTimeout(CATALOG_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionally(failure -> {
+                    LOG.warn(
+                            "cannot record a drain, which goes on without its record: reason={}",
+                            HttpApi.cause(failure).toString());
+                    return Optional.empty();
+                });
+    }
+
+    private CompletionStage<LongOperation> now(LongOperation drain, Optional<String> changed) {
+        String target = drain.target().orElse("");
+        if (drain.kind() == Kind.NODE_DRAIN) {
+            boolean certain = drain.target().equals(changed)
+                    || drain.startedAt().plus(GOSSIP_TIME).isBefore(Instant.now());
+            return CompletableFuture.completedStage(nodes.all().stream()
+                    .filter(node -> node.name().equals(target))
+                    .findFirst()
+                    .map(node -> node.drained() || certain ? ofNode(drain, node) : drain)
+                    .orElseGet(() -> certain ? cancelled(drain, "the node was removed") : drain));
+        }
+        return groups.find(SafekeeperGroup.parse(target).orElseThrow())
+                .thenApply(group -> group.map(found -> ofGroup(drain, found)).orElseGet(() -> succeeded(drain)));
+    }
+
+    private static LongOperation ofNode(LongOperation drain, ClusterNode node) {
+        if (!node.drained()) {
+            return cancelled(drain, "the node was undrained");
+        }
+        if (WITHOUT_DATABASES.contains(node.state())) {
+            return drain.ended(
+                    State.SUCCEEDED, Optional.empty(), Collections.max(List.of(node.since(), drain.startedAt())));
+        }
+        return left(drain, Objects.requireNonNullElse(node.databases(), 0), Optional.empty());
+    }
+
+    private static LongOperation ofGroup(LongOperation drain, GroupView group) {
+        if (group.state().equals("active")) {
+            return cancelled(drain, "the group was undrained");
+        }
+        if (group.databases() == 0) {
+            return succeeded(drain);
+        }
+        return group.state().equals("recovering") == (drain.kind() == Kind.GROUP_RECOVERY)
+                ? left(drain, group.databases(), group.lastError())
+                : cancelled(drain, "a later request has replaced it, and the group is " + group.state());
+    }
+
+    private static LongOperation left(LongOperation drain, long databases, Optional<String> obstacle) {
+        return drain.withProgress(Optional.of(
+                "databases left: " + databases + obstacle.map("; "::concat).orElse("")));
+    }
+
+    private static LongOperation succeeded(LongOperation drain) {
+        return drain.ended(State.SUCCEEDED, Optional.empty(), Instant.now());
+    }
+
+    private static LongOperation cancelled(LongOperation drain, String why) {
+        return drain.ended(State.CANCELLED, Optional.of(why), Instant.now());
+    }
+}

@@ -1,0 +1,110 @@
+package io.spg99.lifecycle.http;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.OperationRows;
+import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Shows the records of long operations. */
+final class OperationRoutes {
+
+    /** The field in which an answer names the operation that its request has begun. */
+    static final String FIELD = "operation_id";
+
+    private final Catalog catalog;
+    private final DrainRecords drains;
+
+    OperationRoutes(ApiServices services) {
+        this.catalog = services.catalog();
+        this.drains = new DrainRecords(services);
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.of(HttpMethods.GET, "/v2/operations", this::list)
+                        .query("database", "state", "kind", "limit", "offset"),
+                Route.of(HttpMethods.GET, "/v2/operations/{operation}", this::show)
+                        .forBranchKeys());
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        OperationRows.Filter filter = new OperationRows.Filter(
+                request.key().tenantId(),
+                ActivityRoutes.database(request),
+                choice(request, "state", State.values(), State::word),
+                choice(request, "kind", Kind.values(), Kind::word));
+        int limit = request.limit();
+        long offset = request.offset();
+        return drains.refresh()
+                .thenCompose(done -> catalog.operations().list(filter, limit, offset))
+                .thenApply(page -> new Page<>(
+                        page.items().stream()
+                                .map(operation -> json(request.key(), operation))
+                                .toList(),
+                        page.total()))
+                .thenApply(page -> Responses.json(StatusCodes.OK, TenantRoutes.page(page, limit, offset)));
+    }
+
+    private static <T> Optional<T> choice(ApiRequest request, String parameter, T[] values, Function<T, String> word) {
+        return request.query(parameter)
+                .map(text -> Stream.of(values)
+                        .filter(value -> word.apply(value).equals(text))
+                        .findFirst()
+                        .orElseThrow(() -> ApiError.badField(
+                                parameter,
+                                "query parameter \"" + parameter + "\" must be one of "
+                                        + Stream.of(values).map(word).collect(Collectors.joining(", ")))));
+    }
+
+    private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return drains.refresh()
+                .thenCompose(done -> catalog.operations().find(request.path("operation")))
+                .thenApply(row -> row.orElseThrow(OperationRoutes::notFound))
+                .thenCompose(row -> isVisible(request.key(), row).thenApply(visible -> {
+                    if (!visible) {
+                        throw notFound();
+                    }
+                    return Responses.json(StatusCodes.OK, json(request.key(), row.operation()));
+                }));
+    }
+
+    private CompletionStage<Boolean> isVisible(ApiKey key, OperationRows.Row row) {
+        boolean ofItsTenant = key.tenantId().isEmpty() || key.tenantId().equals(row.tenantId());
+        return ofItsTenant && key.isBranchKey()
+                ? catalog.keyBranches()
+                        .find(row.operation().databaseId().orElse(""))
+                        .thenApply(branch ->
+                                branch.filter(found -> found.belongsTo(key)).isPresent())
+                : CompletableFuture.completedStage(ofItsTenant);
+    }
+
+    /** The error of a table restore can quote rows, so it needs the rights of a table restore. */
+    private static ObjectNode json(ApiKey key, LongOperation operation) {
+        ObjectNode json = Json.MAPPER.valueToTree(operation);
+        boolean hidden = operation.kind() == Kind.TABLE_RESTORE
+                && operation.error().isPresent()
+                && (key.isBranchKey() || !key.may(Permission.CAN_CREATE_DB));
+        return hidden ? json.put("error", "this API key may not restore tables, so it cannot read the cause") : json;
+    }
+
+    private static ApiError notFound() {
+        return ApiError.notFound(
+                "there is no such operation: their records are kept for " + OperationRows.KEPT_DAYS + " days");
+    }
+}

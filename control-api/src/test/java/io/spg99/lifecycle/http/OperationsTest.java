@@ -1,0 +1,196 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.catalog.IntegrityRows;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.model.OperationReport;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** Each kind of runner leaves a record whose outcome stays, and a key sees only those of its own databases. */
+class OperationsTest {
+
+    private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final TestApi API = TestApi.serve(SERVICES, ROOT);
+    private static final Loss SLOT = new Loss("slot", "feed", "The slot is dropped.");
+
+    @AfterAll
+    static void stop() {
+        API.close();
+        SERVICES.catalog().close();
+    }
+
+    private static <T> T await(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    private static DatabaseSpec create(String tenant, String fields) {
+        API.post("/v2/tenants", "{\"name\":\"%s\"}".formatted(tenant));
+        TestApi.Answer made =
+                API.post("/v2/tenants/%s/dbs".formatted(tenant), "{\"name\":\"shop\"%s}".formatted(fields));
+        assertEquals(201, made.status(), made.body());
+        return ((FakeDatabases) SERVICES.databases()).spec(made.text("id"));
+    }
+
+    private static String path(DatabaseSpec database) {
+        return "/v2/tenants/%s/dbs/shop".formatted(database.tenant());
+    }
+
+    private static LongOperation restore(DatabaseSpec database, String id) {
+        return LongOperation.of(id, Kind.RESTORE, database, Optional.empty(), Instant.now());
+    }
+
+    private static void report(
+            DatabaseSpec database,
+            long sequence,
+            Optional<OperationReport.Ended> afterStart,
+            LongOperation... changed) {
+        await(SERVICES.catalog()
+                .databases()
+                .project(
+                        DatabaseView.of(database, "stopped", Instant.now()),
+                        sequence,
+                        new OperationReport(List.of(changed), afterStart)));
+    }
+
+    private static String outcome(String id) {
+        TestApi.Answer operation = API.get("/v2/operations/" + id);
+        return operation.text("state") + " " + operation.text("error") + " "
+                + operation.json().path("losses").findValuesAsText("name");
+    }
+
+    private static JsonNode newest(DatabaseSpec database) {
+        return API.get("/v2/operations?database=" + database.tenant() + "/shop")
+                .json()
+                .at("/items/0");
+    }
+
+    @Test
+    void anOutcomeOutlastsLateReportsAndItsDatabase() {
+        DatabaseSpec shop = create("late", "");
+        LongOperation running = restore(shop, "a1");
+        report(shop, 5, Optional.empty(), running.withLosses(List.of(SLOT)), restore(shop, "a2"));
+        report(shop, 7, Optional.empty(), running.ended(State.SUCCEEDED, Optional.empty(), Instant.now()));
+
+        report(shop, 7, Optional.empty(), running);
+        await(SERVICES.catalog().databases().remove(shop.databaseId()));
+        report(shop, 8, Optional.empty(), restore(shop, "a3"));
+
+        assertEquals("succeeded null [feed]", outcome("a1"));
+        assertEquals("cancelled the database was deleted []", outcome("a2"));
+        assertEquals("2", API.get("/v2/operations?database=late/shop").text("total"));
+        assertEquals(
+                "1",
+                API.get("/v2/operations?database=late/shop&state=cancelled&kind=restore")
+                        .text("total"));
+    }
+
+    @Test
+    void theNextActorEndsWhatALostOneHasNotReported() {
+        DatabaseSpec shop = create("lost", "");
+        report(
+                shop,
+                5,
+                Optional.empty(),
+                restore(shop, "b1"),
+                restore(shop, "b2").withLosses(List.of(SLOT)),
+                restore(shop, "b3"),
+                restore(shop, "b4"));
+        String verification = API.post(path(shop) + "/verify", "").text("operation_id");
+
+        report(
+                shop,
+                9,
+                Optional.of(new OperationReport.Ended(Set.of("b1"), Map.of("b2", "no vector"))),
+                restore(shop, "b4"));
+
+        assertEquals(
+                List.of(
+                        "succeeded null []",
+                        "failed no vector []",
+                        "failed the node that ran the operation was lost []",
+                        "running null []",
+                        "running null []"),
+                Stream.of("b1", "b2", "b3", "b4", verification)
+                        .map(OperationsTest::outcome)
+                        .toList());
+        IntegrityRows rows = SERVICES.catalog().integrity();
+        await(rows.fail(await(rows.claimRequested()).orElseThrow(), "no Pageserver", Duration.ofDays(1)));
+        assertEquals("failed no Pageserver []", outcome(verification));
+    }
+
+    @Test
+    void anImportHasTheOutcomeThatItsClientReports() {
+        for (String status : List.of("complete", "failed")) {
+            DatabaseSpec shop = create("import_" + status, ",\"import\":{\"source\":\"old:5432/shop\"}");
+            assertEquals(
+                    "running old:5432/shop",
+                    newest(shop).path("state").asText() + " "
+                            + newest(shop).path("target").asText());
+
+            API.send(
+                    "PUT",
+                    path(shop) + "/import-status",
+                    "{\"database_id\":\"%s\",\"status\":\"%s\",\"error\":\"no room\"}"
+                            .formatted(shop.databaseId(), status));
+
+            assertEquals(
+                    status.equals("failed") ? "failed no room []" : "succeeded null []",
+                    outcome(newest(shop).path("id").asText()));
+        }
+    }
+
+    @Test
+    void theDrainOfANodeEndsWhenTheNodeIsUndrained() {
+        String drain = API.post("/v2/nodes/db1/drain", "").text("operation_id");
+        assertEquals("running null []", outcome(drain));
+
+        API.post("/v2/nodes/db1/undrain", "");
+
+        assertEquals("cancelled the node was undrained []", outcome(drain));
+    }
+
+    @Test
+    void aKeySeesOnlyTheOperationsOfItsTenant_andABranchKeyThoseOfItsBranches() {
+        DatabaseSpec own = create("own", "");
+        DatabaseSpec other = create("other", "");
+        report(own, 5, Optional.empty(), restore(own, "c1"));
+        report(other, 5, Optional.empty(), restore(other, "c2"));
+        TestApi tenant = API.with(API.post("/v2/keys", "{\"name\":\"own\",\"scope\":\"tenant\",\"tenant\":\"own\"}")
+                .text("secret"));
+        TestApi branchKey = API.with(API.post("/v2/keys", "{\"name\":\"ci\",\"tenant\":\"own\",\"database\":\"shop\"}")
+                .text("secret"));
+
+        assertEquals(List.of("c1"), tenant.get("/v2/operations").json().findValuesAsText("id"));
+        assertEquals("0", tenant.get("/v2/operations?database=other/shop").text("total"));
+        assertEquals(
+                List.of(200, 404, 404, 403, 400),
+                Stream.of(
+                                tenant.get("/v2/operations/c1"),
+                                tenant.get("/v2/operations/c2"),
+                                branchKey.get("/v2/operations/c1"),
+                                branchKey.get("/v2/operations"),
+                                API.get("/v2/operations?state=done"))
+                        .map(TestApi.Answer::status)
+                        .toList());
+    }
+}

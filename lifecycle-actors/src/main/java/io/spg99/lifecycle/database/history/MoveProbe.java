@@ -1,0 +1,73 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.compute.image.ImageKeys;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.preflight.Fact;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Asks other nodes for what a move needs, because a move ends the writer before its seal. Its stages run outside the
+ * actor.
+ */
+final class MoveProbe {
+
+    /** Shorter than the time after which a request is answered, so that the caller learns the cause. */
+    private static final Duration LIMIT = Duration.ofSeconds(15);
+
+    private MoveProbe() {}
+
+    /**
+     * @param build the build that the database moves to, if it changes
+     * @param asksPageserver false for a move that an earlier incarnation of the actor has begun, because the Pageserver
+     *     may then be starting too
+     */
+    static CompletionStage<List<Fact>> facts(
+            DatabaseContext actor, Existing database, Optional<String> build, boolean asksPageserver) {
+        CompletionStage<List<Fact>> computes = build.isEmpty()
+                ? CompletableFuture.completedStage(List.of())
+                : actor.services().timelines().builds().thenApply(builds -> missing(build, "compute node", builds));
+        Instant now = actor.now();
+        return computes.thenCompose(facts -> facts.isEmpty() && asksPageserver
+                ? pageserver(actor, database.made(), build, now)
+                : CompletableFuture.completedStage(facts));
+    }
+
+    /** A listing reads the bucket on the Pageserver that will make the seal. */
+    private static CompletionStage<List<Fact>> pageserver(
+            DatabaseContext actor, Base base, Optional<String> build, Instant now) {
+        Optional<String> needed = build.or(() -> ImageKeys.buildOf(base.image()));
+        return actor.histories()
+                .commits(base.timeline(), now, Optional.empty(), 1)
+                .thenApply(listed -> listed.builds()
+                        .map(builds -> missing(needed, "Pageserver of this database", builds))
+                        .orElse(List.of()))
+                .exceptionally(failure -> away(Outcome.why(Outcome.of(null, failure))))
+                .toCompletableFuture()
+                .completeOnTimeout(
+                        away("no answer came within " + LIMIT.toSeconds() + " s"),
+                        LIMIT.toMillis(),
+                        TimeUnit.MILLISECONDS);
+    }
+
+    private static List<Fact> missing(Optional<String> build, String holder, Set<String> builds) {
+        return build
+                .filter(name -> !builds.contains(name))
+                .<Fact>map(name -> new Fact.MissingBuild(name, holder, builds))
+                .stream()
+                .toList();
+    }
+
+    private static List<Fact> away(String reason) {
+        return List.of(new Fact.BucketAway("the Pageserver cannot read the database in object storage: " + reason));
+    }
+}

@@ -1,0 +1,165 @@
+package io.spg99.lifecycle.database.status;
+
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.lifecycle.database.DatabaseServices;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.preflight.Action;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Reads a database's long operations from its persisted state. An operation has the ID of the timeline or database that
+ * it makes, so every incarnation of the actor gives it the same one.
+ */
+final class StateOperations {
+
+    private static final String SEALING = "making the new timeline";
+    private static final String CREATING = "creating the timeline on the Safekeepers";
+
+    private StateOperations() {}
+
+    static List<LongOperation> running(Existing database, DatabaseServices services) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return List.of();
+        }
+        Stream<LongOperation> points = database.timelines().points().stream()
+                .filter(point -> point.kept().isEmpty())
+                .map(point -> LongOperation.of(
+                                point.timelineId(),
+                                Kind.RESTORE_POINT,
+                                database.spec(),
+                                Optional.of(point.name()),
+                                point.createdAt())
+                        .withProgress(Optional.of("storing the moment")));
+        return Stream.of(
+                        ofTimeline(database, services).stream(),
+                        handoff(database, services.clock().instant()).stream(),
+                        points)
+                .flatMap(operations -> operations)
+                .toList();
+    }
+
+    /** Returns the branch, restore, move or recovery that is making the database's timeline. */
+    static Optional<LongOperation> ofTimeline(Existing database, DatabaseServices services) {
+        DatabaseSpec spec = database.spec();
+        Timelines timelines = database.timelines();
+        if (TimelineFacts.needsRecovery(database, services)) {
+            String id = Timelines.afterRecovery(spec.timeline(), services.recovery())
+                    .value();
+            return Optional.of(LongOperation.of(
+                            id,
+                            Kind.RECOVERY,
+                            spec,
+                            Optional.empty(),
+                            services.clock().instant())
+                    .withProgress(Optional.of(SEALING)));
+        }
+        if (timelines.restoring().isPresent()) {
+            return Optional.of(restore(spec, timelines.restoring().get())
+                    .withProgress(
+                            Optional.of(database.lifecycle() == Lifecycle.STOPPING ? "stopping the writer" : SEALING)));
+        }
+        if (database.lifecycle() != Lifecycle.CREATING) {
+            return Optional.empty();
+        }
+        if (!timelines.former().isEmpty()) {
+            Kind kind = Kind.valueOf(
+                    timelines.former().getLast().replacement().kind().name());
+            return Optional.of(
+                    LongOperation.of(spec.timelineId(), kind, spec, Optional.empty(), database.timelineSince())
+                            .withProgress(Optional.of(CREATING)));
+        }
+        return spec.from()
+                .map(from -> LongOperation.of(
+                                spec.databaseId(),
+                                Kind.BRANCH,
+                                spec,
+                                Optional.of(from.source().databaseName()),
+                                database.createdAt())
+                        .withProgress(Optional.of(database.base().isPresent() ? CREATING : SEALING)));
+    }
+
+    private static LongOperation restore(DatabaseSpec spec, RestoreStarted restore) {
+        Copy from = restore.from();
+        Kind kind = Kind.valueOf(Action.of(from, spec.databaseId()).name());
+        Optional<String> target = from.build()
+                .or(() -> from.groupMove().map(move -> move.to().toString()))
+                .or(() -> Optional.of(from.source().databaseName()).filter(source -> kind == Kind.RESET));
+        return LongOperation.of(restore.timelineId(), kind, spec, target, restore.at());
+    }
+
+    private static Optional<LongOperation> handoff(Existing database, Instant now) {
+        if (!database.scaleState().hasCandidate()) {
+            return Optional.empty();
+        }
+        Optional<String> size = database.scaling()
+                .preparing()
+                .filter(profile -> profile != database.runningProfile())
+                .map(Profile::name);
+        boolean logical = database.spec().tunables().readers().logicalReplication();
+        Kind sameSize =
+                logical == GenerationSpec.isLogical(database.configured()) ? Kind.NODE_MOVE : Kind.RECONFIGURATION;
+        String progress = switch (database.scaleState()) {
+            case PREPARING ->
+                "preparing the new server"
+                        + database.scaling()
+                                .failure()
+                                .map(why -> "; last obstacle: " + why)
+                                .orElse("");
+            case FREEZING, DRAINING -> "waiting for running transactions";
+            default -> "switching to the new server";
+        };
+        return Optional.of(LongOperation.of(
+                        handoffId(database), size.isPresent() ? Kind.RESIZE : sameSize, database.spec(), size, now)
+                .withProgress(Optional.of(progress)));
+    }
+
+    /** Returns the ID of the running or last handoff. */
+    static String handoffId(Existing database) {
+        String name = database.spec().databaseId() + "/" + database.scaling().candidate();
+        return SealPlans.id(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)))
+                .value();
+    }
+
+    /** Returns what the state knows of operations that are over. */
+    static OperationReport.Ended ended(Existing database) {
+        Timelines timelines = database.timelines();
+        Set<String> succeeded = new HashSet<>(List.of(database.spec().timelineId()));
+        if (database.base().isPresent()) {
+            succeeded.add(database.spec().databaseId());
+        }
+        timelines.former().reversed().stream()
+                .limit(1)
+                .forEach(former -> succeeded.add(former.base().timelineId()));
+        timelines.points().stream()
+                .filter(point -> point.kept().isPresent())
+                .forEach(point -> succeeded.add(point.timelineId()));
+        if (database.generation() == database.scaling().candidate()) {
+            succeeded.add(handoffId(database));
+        }
+        return new OperationReport.Ended(
+                succeeded,
+                timelines
+                        .failed()
+                        .map(failed -> Map.of(failed.timelineId(), failed.reason()))
+                        .orElse(Map.of()));
+    }
+}

@@ -1,0 +1,34 @@
+package io.spg99.lifecycle.model;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What a Database actor tells the catalog about its long operations, together with its view.
+ *
+ * @param changed the operations that have begun, advanced or ended since the last report
+ * @param afterStart present in the first report of an actor, whose predecessor may not have reported an end
+ */
+public record OperationReport(List<LongOperation> changed, Optional<Ended> afterStart) {
+
+    public static final OperationReport NONE = new OperationReport(List.of(), Optional.empty());
+
+    /**
+     * What the journal says about the operations that no longer run. All others of them have failed.
+     *
+     * @param errors by the operation's ID, as far as they are known
+     */
+    public record Ended(Set<String> succeeded, Map<String, String> errors) {
+
+        public Ended {
+            succeeded = Set.copyOf(succeeded);
+            errors = Map.copyOf(errors);
+        }
+    }
+
+    public OperationReport {
+        changed = List.copyOf(changed);
+    }
+}

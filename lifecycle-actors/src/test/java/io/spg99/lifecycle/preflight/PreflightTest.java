@@ -1,0 +1,102 @@
+package io.spg99.lifecycle.preflight;
+
+import static io.spg99.lifecycle.preflight.Action.BRANCH;
+import static io.spg99.lifecycle.preflight.Action.BUILD_CHANGE;
+import static io.spg99.lifecycle.preflight.Action.DIFF;
+import static io.spg99.lifecycle.preflight.Action.MOVE;
+import static io.spg99.lifecycle.preflight.Action.RECOVERY;
+import static io.spg99.lifecycle.preflight.Action.RESET;
+import static io.spg99.lifecycle.preflight.Action.RESTORE;
+import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.preflight.Fact.Plain;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Each test asks for every action, so a new action has to be decided for each fact. */
+class PreflightTest {
+
+    private static final Set<Action> ALL_BUT_RECOVERY = EnumSet.complementOf(EnumSet.of(RECOVERY));
+    private static final Fact KEYS_BRANCH = new Fact.KeysBranch("pr-1");
+
+    private static Set<Action> where(Predicate<Verdict> holds, Fact... facts) {
+        return Stream.of(Action.values())
+                .filter(action -> holds.test(Preflight.check(action, List.of(facts))))
+                .collect(Collectors.toSet());
+    }
+
+    private static Set<Action> forbidden(Fact... facts) {
+        return where(verdict -> verdict.obstacle().isPresent(), facts);
+    }
+
+    private static Set<Action> losing(Fact fact) {
+        return where(verdict -> !verdict.losses().isEmpty(), fact);
+    }
+
+    @Test
+    void masksForbidWhatWouldShowUnmaskedRows() {
+        assertEquals(Set.of(RESTORE, TABLE_RESTORE), forbidden(Plain.BEFORE_MASK));
+        assertEquals(Set.of(RESTORE), forbidden(Plain.PREPARATION_ASKED));
+        assertEquals(Set.of(RESTORE, RESET), forbidden(Plain.PREPARATION_ASKED, Plain.UNMASKED_HISTORY));
+        assertEquals(Set.of(BRANCH, RESET), forbidden(new Fact.RequiredScript("main"), Plain.EARLIER_MOMENT));
+        assertEquals(Set.of(BRANCH, RESET), forbidden(KEYS_BRANCH, Plain.KEEPS_PASSWORDS));
+        assertEquals(Set.of(RESET), forbidden(KEYS_BRANCH, Plain.FOREIGN_SOURCE));
+        assertEquals(Set.of(), forbidden(KEYS_BRANCH, new Fact.RequiredScript("main"), Plain.UNMASKED_HISTORY));
+    }
+
+    @Test
+    void rightsComeBeforeAllOtherObstacles() {
+        assertEquals(Set.of(RESET), forbidden(Plain.KEY_CANNOT_CREATE));
+        assertEquals(Set.of(BUILD_CHANGE), forbidden(Plain.KEY_CANNOT_DELETE));
+        assertEquals(Set.of(DIFF), forbidden(new Fact.BranchKey("main"), Plain.EARLIER_MOMENT));
+        assertEquals(
+                Optional.of(Obstacle.Kind.SCOPE),
+                Preflight.check(
+                                RESET,
+                                List.of(Plain.DELETING, KEYS_BRANCH, Plain.FOREIGN_SOURCE, new Fact.BranchKey("main")))
+                        .obstacle()
+                        .map(Obstacle::kind));
+    }
+
+    @Test
+    void thePlatformAndItsLimitsForbidWhatNeedsThem() {
+        assertEquals(ALL_BUT_RECOVERY, forbidden(new Fact.BucketAway("no answer")));
+        assertEquals(ALL_BUT_RECOVERY, forbidden(new Fact.UnfinishedImport("shop")));
+        assertEquals(
+                EnumSet.allOf(Action.class), forbidden(new Fact.MissingBuild("17-x", "Pageserver", Set.of("bundled"))));
+        assertEquals(Set.of(TABLE_RESTORE, DIFF), forbidden(new Fact.FullPlan("the plan allows 2")));
+        assertEquals(Set.of(RESTORE, RESET, BUILD_CHANGE, MOVE, RECOVERY), forbidden(new Fact.FullHistory(1000)));
+    }
+
+    @Test
+    void eachActionThatReplacesATimelineKeepsOrRefusesOrNamesWhatItLoses() {
+        assertEquals(Set.of(MOVE), forbidden(new Fact.Slot("feed")));
+        assertEquals(Set.of(RESTORE, RESET, BUILD_CHANGE, RECOVERY), losing(new Fact.Slot("feed")));
+        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.Subscription("orders")));
+        assertEquals(Set.of(RESTORE, RESET, RECOVERY), losing(new Fact.Subscription("orders")));
+        assertEquals(Set.of(RESTORE, RESET), losing(new Fact.MissingLogin("reader")));
+    }
+
+    @Test
+    void aLongListOfLossesIsCutAndCounted() {
+        List<Loss> losses = Preflight.check(
+                        RESTORE,
+                        IntStream.range(0, 5000)
+                                .mapToObj(n -> new Fact.MissingLogin("role" + n))
+                                .toList())
+                .losses();
+
+        assertEquals(20, losses.size());
+        assertTrue(losses.getLast().message().endsWith("The same holds for 4980 more."), losses::toString);
+    }
+}

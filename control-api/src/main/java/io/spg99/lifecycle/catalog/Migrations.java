@@ -76,6 +76,7 @@ final class Migrations {
                     statement.execute(script("history.sql"));
                     statement.execute(script("revoked-keys.sql"));
                     statement.execute(script("branch-keys.sql"));
+                    statement.execute(script("own-passwords.sql"));
                     statement.execute(script("allowed-addresses.sql"));
                     statement.execute(script("platform-keys.sql"));
                     statement.execute(script("table-restores.sql"));

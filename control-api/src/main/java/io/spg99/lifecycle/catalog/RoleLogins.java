@@ -41,6 +41,22 @@ final class RoleLogins {
                 DO UPDATE SET verifier = excluded.verifier, valid_until = excluded.valid_until,
                     own_verifier = coalesce(nullif(excluded.own_verifier, old.verifier), old.own_verifier)""";
 
+    private static final String REMEMBER_OWN = """
+            INSERT INTO catalog.own_password
+            SELECT database_id, sha256(convert_to(verifier, 'UTF8')) FROM catalog.login
+            WHERE database_id = ? AND role = ANY (?) AND verifier = own_verifier ON CONFLICT DO NOTHING""";
+
+    /** A restore can bring back a password that was set in the database earlier, and a reset must keep that one too. */
+    private static final String RECOGNISE_OWN = """
+            UPDATE catalog.login l SET own_verifier = verifier WHERE database_id = ? AND role = ANY (?)
+            AND EXISTS (SELECT FROM catalog.own_password
+                        WHERE database_id = l.database_id AND sha256 = sha256(convert_to(l.verifier, 'UTF8')))""";
+
+    private static final String FORGET_OLDEST = """
+            DELETE FROM catalog.own_password WHERE (database_id, sha256) IN (
+                SELECT database_id, sha256 FROM catalog.own_password WHERE database_id = ?
+                ORDER BY set_at DESC OFFSET 1000)""";
+
     private static final Logger LOG = LoggerFactory.getLogger(RoleLogins.class);
 
     private RoleLogins() {}
@@ -55,7 +71,11 @@ final class RoleLogins {
         return sql.<Boolean>transaction(connection -> {
                     int removed = removeOthers(connection, databaseId, scope, logins);
                     List<Login> different = different(connection, databaseId, logins);
-                    return removed + upsert(connection, databaseId, different, sender) > 0;
+                    int written = upsert(connection, databaseId, different, sender);
+                    if (written > 0) {
+                        trackOwn(connection, databaseId, different, sender);
+                    }
+                    return removed + written > 0;
                 })
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
@@ -147,6 +167,19 @@ final class RoleLogins {
             insert.setArray(4, connection.createArrayOf("int8", ends));
             insert.setString(5, databaseId);
             return insert.executeUpdate();
+        }
+    }
+
+    private static void trackOwn(Connection connection, String databaseId, List<Login> written, Sender sender)
+            throws SQLException {
+        try (PreparedStatement track =
+                        connection.prepareStatement(sender == Sender.WRITER ? REMEMBER_OWN : RECOGNISE_OWN);
+                PreparedStatement forget = connection.prepareStatement(FORGET_OLDEST)) {
+            track.setString(1, databaseId);
+            track.setArray(2, roles(connection, written));
+            track.executeUpdate();
+            forget.setString(1, databaseId);
+            forget.executeUpdate();
         }
     }
 

@@ -263,6 +263,22 @@ class CatalogTest {
     }
 
     @Test
+    void givenEarlierPasswords_whenARestoreBringsThemBack_thenAResetKeepsThoseThatWereSetInTheBranch() {
+        DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(catalog.databases().add(spec));
+        String id = spec.databaseId();
+        GenerationEvent.Login inherited = login("inherited", "of the parent");
+        List<GenerationEvent.Login> earlier = List.of(login("changed", "first"), login("dropped", "second"), inherited);
+        get(catalog.databases().replaceLogins(id, List.of(inherited)));
+        get(catalog.databases().logins(id, earlier));
+        get(catalog.databases().logins(id, List.of(login("changed", "third"), login("inherited", "fourth"))));
+
+        get(catalog.databases().replaceLogins(id, earlier));
+
+        assertEquals(earlier.subList(0, 2), get(catalog.databases().ownLoginsOf(id)));
+    }
+
+    @Test
     void givenLoginsThatAGatewayHasCached_whenARestoreReplacesThem_thenOnlyTheNewOnesAreKnown() {
         DatabaseSpec spec = spec(get(catalog.tenants().create("demo")).tenant(), "app");
         get(catalog.databases().add(spec));

@@ -6,12 +6,15 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.server.GatewayServer;
 import io.spg99.gateway.server.GatewaySettings;
+import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +27,11 @@ final class GatewayRole {
 
     /** How long clients have to disconnect at a stop before their connections are closed. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(1);
+
+    private static final Duration TRIAL_LIMIT = Duration.ofSeconds(15);
+
+    /** No user has this name, and no database has this ID. */
+    private static final String NOBODY = "warm-up";
 
     private final NodeContext node;
     private final LastingGateway gateway;
@@ -67,6 +75,23 @@ final class GatewayRole {
         } catch (IOException e) {
             LOG.debug("the Gateway's start will say it", e);
         }
+    }
+
+    /** Returns true if the Gateway is open from an earlier node of this process, so that its clients are waiting. */
+    boolean isListening() {
+        return gateway.isOpen();
+    }
+
+    /**
+     * Takes the steps of a login once, because the first one of a node takes seconds. The result never fails: a Gateway
+     * that is slow at first is better than none.
+     */
+    static CompletableFuture<?> tryLogin(TenantDirectory tenants, Databases databases) {
+        return CompletableFuture.allOf(
+                        tenants.find(NOBODY, NOBODY).toCompletableFuture(),
+                        databases.describe(NOBODY).toCompletableFuture())
+                .orTimeout(TRIAL_LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .exceptionally(failure -> null);
     }
 
     /** Blocks until the Gateway serves its clients through this node. */

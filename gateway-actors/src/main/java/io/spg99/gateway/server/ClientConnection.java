@@ -46,6 +46,10 @@ final class ClientConnection {
             "canceling authentication due to timeout",
             "The login did not finish in time. Check whether the client or the network is overloaded, and retry.");
 
+    /** libpq tries the next host of its connection string only after this code, and only before AuthenticationOk. */
+    private static final SqlError STOPPING = new SqlError(
+            "57P03", "the Gateway is shutting down", "Connect to another Gateway, or try again in a few seconds.");
+
     final GatewayContext gateway;
     final Channel channel;
     /** The certificate that this client has seen, because channel binding depends on it. */
@@ -68,6 +72,11 @@ final class ClientConnection {
     private @Nullable AtomicInteger countedIn;
     private boolean closing;
     private @Nullable ClientSession session;
+
+    /** AuthenticationOk and what follows it, until the session has something else to send. */
+    private @Nullable Consumer<ByteBuf> acceptance;
+
+    private boolean gatewayStops;
 
     /** @param admitted whether it counts among the connections before login (one over the limit does not) */
     ClientConnection(GatewayContext gateway, Channel channel, boolean admitted) {
@@ -205,27 +214,62 @@ final class ClientConnection {
 
     void send(Consumer<ByteBuf> message) {
         ByteBuf out = channel.alloc().buffer(256);
+        if (acceptance != null) {
+            acceptance.accept(out);
+            acceptance = null;
+        }
         message.accept(out);
         channel.writeAndFlush(out);
     }
 
+    /** Puts these messages before the next one. Until then, {@link #STOPPING} can send the client to another host. */
+    void acceptLater(Consumer<ByteBuf> messages) {
+        acceptance = messages;
+    }
+
+    void acceptNow() {
+        if (acceptance != null) {
+            send(out -> {});
+        }
+    }
+
+    /** Ends a login that is not complete, because the Gateway stops. */
+    void refuseForStop() {
+        acceptance = null;
+        fatal(STOPPING);
+    }
+
+    boolean gatewayStops() {
+        return gatewayStops;
+    }
+
     /** The Gateway is about to stop, and waits for transactions to end. From any thread, again and again. */
     void leaveIfIdle() {
-        end(ClientSession::leaveIfIdle);
+        end(ClientSession::leaveIfIdle, this::leaveWithoutSession);
+    }
+
+    /** libpq tries no other host after a closed connection, so a client may send its startup packet and get an error. */
+    private void leaveWithoutSession() {
+        gatewayStops = true;
+        if (channel.pipeline().get(LoginHandler.class) != null) {
+            refuseForStop();
+        } else if (channel.pipeline().get(ConsoleSession.class) != null) {
+            channel.close();
+        }
     }
 
     /** The Gateway stops. From any thread. */
     void shutdown() {
-        end(ClientSession::shutdown);
+        end(ClientSession::shutdown, channel::close);
     }
 
-    private void end(Consumer<ClientSession> way) {
+    private void end(Consumer<ClientSession> way, Runnable withoutSession) {
         channel.eventLoop().execute(() -> {
             ClientSession running = session;
             if (running != null) {
                 way.accept(running);
             } else {
-                channel.close();
+                withoutSession.run();
             }
         });
     }

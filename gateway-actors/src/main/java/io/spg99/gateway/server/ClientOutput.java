@@ -39,6 +39,7 @@ final class ClientOutput {
     /** Completes the login of a dedicated session with its backend's own answer. */
     void completeLogin(ServerConnection dedicated, long waitedNanos) {
         markLoginCompleted(waitedNanos);
+        connection.acceptNow();
         dedicated.takeLoginResponse().ifPresent(connection.channel::writeAndFlush);
     }
 

@@ -679,7 +679,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     /** Called repeatedly while the Gateway prepares to stop. Ends the session if it is between two transactions. */
     void leaveIfIdle() {
         if (status.betweenTransactions()
-                || state.is(Phase.JOINING)
+                || !output.loginCompleted()
                 || state.is(Phase.ABANDONED)
                 || isInterruptibleConsumer()) {
             shutdown();
@@ -690,6 +690,9 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     public void shutdown() {
         if (state.is(Phase.ABANDONED)) {
             end();
+        } else if (!output.loginCompleted()) {
+            end();
+            connection.refuseForStop();
         } else {
             abort(STOPPING);
         }

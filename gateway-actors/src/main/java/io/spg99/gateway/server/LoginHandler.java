@@ -74,6 +74,10 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
+        if (connection.gatewayStops()) {
+            connection.refuseForStop();
+            return;
+        }
         if (user.isEmpty()) {
             connection.fatal(new SqlError("28000", "no PostgreSQL user name specified in startup packet"));
             return;
@@ -330,15 +334,19 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
         ClientSession session = session(known, found);
         connection.attach(session);
-        // Early, so that notices may follow while the database wakes.
-        connection.send(out -> {
-            ServerMessages.authenticationSaslFinal(out, serverFinal);
+        connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+        Optional<CancelKeys.Key> cancelKey = session.key();
+        connection.acceptLater(out -> {
             ServerMessages.authenticationOk(out);
             if (connection.fromApi) {
                 ServerMessages.parameterStatus(out, ApiMark.DATABASE_ID, found.id());
             }
-            session.key().ifPresent(key -> ServerMessages.backendKeyData(out, key.processId(), key.secret()));
+            cancelKey.ifPresent(key -> ServerMessages.backendKeyData(out, key.processId(), key.secret()));
         });
+        if (connection.fromApi) {
+            // The API has no other host to try, and needs the key to cancel the wait.
+            connection.acceptNow();
+        }
         ctx.pipeline().replace(this, "session", session);
     }
 

@@ -360,6 +360,33 @@ class HostileClientsTest {
         }
     }
 
+    /** libpq tries its next host only after 57P03, and only if AuthenticationOk has not come before it. */
+    @Test
+    void givenUnfinishedLogins_whenStopping_thenEachGets57P03BeforeAuthenticationOk() throws Exception {
+        start("wake-notice-after = 5m, wake-timeout = 10m");
+        gateway().databases.asleep();
+        try (RawClient waiting = new RawClient(gateway().server.port());
+                RawClient asked = new RawClient(gateway().server.port());
+                RawClient early = new RawClient(gateway().server.port())) {
+            waiting.sendPassword(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            assertTrue(waiting.message().contains("v="), "the end of SCRAM");
+            asked.sslRequest().answer();
+            asked.startTls().startup(VERSION_3, PARAMETERS).message();
+            early.sslRequest().answer();
+
+            gateway().server.stop(Duration.ofMinutes(1));
+
+            assertRefusedForStop(waiting);
+            assertRefusedForStop(asked);
+            assertRefusedForStop(early.startTls().startup(VERSION_3, PARAMETERS));
+        }
+    }
+
+    private static void assertRefusedForStop(RawClient client) throws IOException {
+        String message = client.message();
+        assertTrue(message.startsWith("E") && message.contains("C57P03"), message);
+    }
+
     @Test
     void givenComputeWithAForeignCertificate_whenConnecting_thenItIsNotTrusted() throws Exception {
         start("wake-timeout = 1s, tls.backend-name = someone.else");

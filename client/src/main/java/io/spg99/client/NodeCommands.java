@@ -1,9 +1,11 @@
 package io.spg99.client;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** {@code spg99 nodes}: lists, drains and removes the nodes of a cluster. */
@@ -25,6 +27,9 @@ final class NodeCommands {
 
     /** The states that normally end within seconds, in one of {@link #OFF}. */
     private static final Set<String> ENDING = Set.of("leaving", "unreachable");
+
+    /** An obstacle can end by itself, because the nodes need some seconds to learn of each other's changes. */
+    private static final Duration OBSTACLE_LIMIT = Duration.ofSeconds(10);
 
     private NodeCommands() {}
 
@@ -50,12 +55,15 @@ final class NodeCommands {
                         .examples("db3"));
     }
 
-    /** The zone has a column only in a cluster that uses zones. */
+    /** The zone and the obstacle to a drain have a column only if a node has one. */
     private static void list(Call call) {
         List<Json> nodes = nodes(call);
         List<String> columns = new ArrayList<>(List.of(COLUMNS));
         if (nodes.stream().anyMatch(node -> !node.get("zone").isNull())) {
             columns.add(columns.indexOf("ADDRESS=address"), "ZONE=zone");
+        }
+        if (nodes.stream().anyMatch(node -> !node.get("drain_obstacle").isNull())) {
+            columns.add("OBSTACLE=drain_obstacle");
         }
         call.output().list(nodes, columns.toArray(String[]::new));
     }
@@ -69,10 +77,20 @@ final class NodeCommands {
         find(call);
         Json accepted = call.api().post(path(call) + "/drain", Json.NULL);
         AtomicReference<String> said = new AtomicReference<>("");
+        long limit = Math.min(OBSTACLE_LIMIT.toNanos(), call.patience().toNanos() / 2);
+        AtomicLong lastUnblocked = new AtomicLong(System.nanoTime());
         Json node = Watch.until(call, name, accepted, () -> Optional.of(find(call)), found -> {
                     Json now = found.orElseThrow();
                     if (!now.get("drained").isTrue()) {
                         throw Failure.failed(name + " was undrained during the wait");
+                    }
+                    Json obstacle = now.get("drain_obstacle");
+                    if (obstacle.isNull()) {
+                        lastUnblocked.set(System.nanoTime());
+                    } else if (System.nanoTime() - lastUnblocked.get() > limit) {
+                        throw Failure.failed(
+                                "the drain of %s cannot finish, because %s. It continues by itself after that"
+                                        .formatted(name, obstacle.text()));
                     }
                     String progress = progress(now);
                     if (!progress.equals(said.getAndSet(progress))) {

@@ -27,6 +27,10 @@ class NodeCommandsTest {
     }
 
     private void list(String state, boolean drained, int databases) {
+        list(state, drained, databases, Json.NULL);
+    }
+
+    private void list(String state, boolean drained, int databases, Json obstacle) {
         Json node = Json.object()
                 .with("name", "db3")
                 .with("address", "db3.internal:17355")
@@ -37,6 +41,7 @@ class NodeCommandsTest {
                                 .toList()))
                 .with("state", state)
                 .with("drained", drained)
+                .with("drain_obstacle", obstacle)
                 .with("databases", databases);
         Json items = Json.object().with("items", Json.list(List.of(node)));
         platform.answers.put("/v2/nodes", new Api.Answer(200, items.line()));
@@ -60,6 +65,15 @@ class NodeCommandsTest {
         Outcome outcome = platform.run("nodes", "drain", "db3", "--timeout", "1s");
         assertEquals(5, outcome.exitCode(), outcome.toString());
         assertTrue(outcome.err().startsWith("db3 is draining: 2 databases left.\nspg99: db3 is still"), outcome.err());
+    }
+
+    @Test
+    void aDrainThatCannotFinishFailsWithTheCause() {
+        list("draining", true, 1, Json.of("a build is missing"));
+        Outcome outcome = platform.run("nodes", "drain", "db3", "--timeout", "1s");
+        assertEquals(1, outcome.exitCode(), outcome.toString());
+        assertTrue(outcome.err().contains("cannot finish, because a build is missing"), outcome.err());
+        assertTrue(platform.run("nodes").out().contains("a build is missing"));
     }
 
     @Test

@@ -60,12 +60,19 @@ public final class RoleClients implements AutoCloseable {
     private final String url;
     private final String owner;
     private final String ownersPassword;
+    private final int clientsOfARole;
     private final ExecutorService workers;
     private final List<HikariDataSource> pools = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
 
     /** @param atOnce how many clients send statements at the same time */
     public RoleClients(String url, String owner, String ownersPassword, int atOnce) {
+        this(url, owner, ownersPassword, atOnce, CLIENTS_OF_A_ROLE);
+    }
+
+    /** The same with pools of another size. */
+    public RoleClients(String url, String owner, String ownersPassword, int atOnce, int clientsOfARole) {
+        this.clientsOfARole = clientsOfARole;
         this.url = url;
         this.owner = owner;
         this.ownersPassword = ownersPassword;
@@ -79,7 +86,7 @@ public final class RoleClients implements AutoCloseable {
             create(role);
             pools.add(poolOf(role));
         }
-        for (int i = 0; i < ROLES.size() * CLIENTS_OF_A_ROLE; i++) {
+        for (int i = 0; i < ROLES.size() * clientsOfARole; i++) {
             int role = i % ROLES.size();
             Client client = new Client(ROLES.get(role), i, pools.get(role).getConnection());
             clients.add(client);
@@ -107,7 +114,7 @@ public final class RoleClients implements AutoCloseable {
         config.setJdbcUrl(url);
         config.setUsername(role + "." + owner);
         config.setPassword(PASSWORD);
-        config.setMaximumPoolSize(CLIENTS_OF_A_ROLE);
+        config.setMaximumPoolSize(clientsOfARole);
         config.setConnectionTimeout(Limits.HANG.toMillis());
         config.addDataSourceProperty("prepareThreshold", "1");
         return new HikariDataSource(config);

@@ -130,7 +130,7 @@ final class ComputeRole {
                 ? CompletableFuture.completedStage(true)
                 : DatabaseWarmUp.run(node.system(), services, node.resources().blocking());
         warm.thenRun(() -> {
-            drain.control(moves);
+            drain.control(moves, catalog.databases()::builds);
             open.complete(null);
         });
         return databases;

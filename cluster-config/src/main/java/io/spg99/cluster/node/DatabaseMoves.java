@@ -83,14 +83,17 @@ final class DatabaseMoves implements GenerationHost.Listener {
                 system.scheduler());
     }
 
-    /** @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node */
-    synchronized int databases(boolean withRemoteWriters) {
-        return (int) Stream.concat(
+    /**
+     * Returns the IDs of the tenants' awake databases on this node.
+     *
+     * @param withRemoteWriters whether a database counts whose actor is here and whose writer is on another node
+     */
+    synchronized Set<String> databases(boolean withRemoteWriters) {
+        return Stream.concat(
                         placement.databases(withRemoteWriters).stream(),
                         hosted.stream().map(HostedRun::databaseId))
                 .filter(databaseId -> !databaseId.equals(SystemDatabase.ID))
-                .distinct()
-                .count();
+                .collect(Collectors.toSet());
     }
 
     /** The system database is not sharded. It moves with its singleton, or starts again when this node stops. */

@@ -2,12 +2,15 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.database.Evacuation;
+import io.spg99.lifecycle.database.NodeStates;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** Keeps databases away from this node for as long as there is a reason. Any thread may call it, and no call blocks. */
 final class Drain {
@@ -28,12 +31,19 @@ final class Drain {
     /** Empty on a node without the compute role, and until that role hosts databases. */
     private Optional<DatabaseMoves> moves = Optional.empty();
 
+    private Supplier<CompletionStage<Set<String>>> usedBuilds = () -> CompletableFuture.completedStage(Set.of());
+
+    /** Present from the first {@link #check} of an operator's drain to its end. */
+    private Optional<DrainCheck> check = Optional.empty();
+
     Drain(Config config) {
         this.drainTimeout = config.getDuration("spg99.cluster.drain-timeout");
         this.stopTimeout = config.getDuration("spg99.cluster.stop-drain-timeout");
     }
 
-    synchronized void control(DatabaseMoves started) {
+    /** @param catalog returns the PostgreSQL builds of all databases */
+    synchronized void control(DatabaseMoves started, Supplier<CompletionStage<Set<String>>> catalog) {
+        usedBuilds = catalog;
         moves = Optional.of(started);
         started.set(mode());
     }
@@ -42,6 +52,26 @@ final class Drain {
         if (applies ? reasons.add(reason) : reasons.remove(reason)) {
             moves.ifPresent(started -> started.set(mode()));
         }
+        if (!reasons.contains(Reason.OPERATOR)) {
+            check = Optional.empty();
+        }
+    }
+
+    /** Returns how far the operator's drain has come. Call it only during such a drain. */
+    synchronized DrainCheck.Result check() {
+        if (moves.isEmpty()) {
+            return DrainCheck.Result.FINISHED;
+        }
+        Instant now = Instant.now();
+        if (check.isEmpty()) {
+            check = Optional.of(new DrainCheck(usedBuilds, drainTimeout, now));
+        }
+        NodeStates states = moves.get().states();
+        return check.get()
+                .check(
+                        new DrainCheck.Facts(
+                                moves.get().databases(true), states.hasOpenPeer(), states.buildsOnlyHere()),
+                        now);
     }
 
     private Evacuation.Mode mode() {
@@ -60,7 +90,8 @@ final class Drain {
 
     /** How many tenant databases are awake on this node. During a drain, that includes all that depend on it. */
     synchronized int databases() {
-        return moves.map(started -> started.databases(mode() instanceof Evacuation.Draining))
+        return moves.map(started ->
+                        started.databases(mode() instanceof Evacuation.Draining).size())
                 .orElse(0);
     }
 

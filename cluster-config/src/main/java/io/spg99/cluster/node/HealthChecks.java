@@ -73,6 +73,7 @@ final class HealthChecks {
     /** The checks run until the ActorSystem has ended. */
     void start(ClusterNodes nodes) throws IOException {
         HealthSettings limits = HealthSettings.from(node.config());
+        cluster.ifPresent(result -> result.onStarting(Instant.now()));
         cluster.ifPresent(result -> node.spawn(
                 HealthCollector.create(new HealthCollector.Ports(
                         () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
@@ -107,6 +108,14 @@ final class HealthChecks {
     /** A control node knows the problems of the whole cluster, and any other node only its own. */
     List<Health.Problem> problems() {
         return cluster.map(ClusterHealth::problems).orElseGet(() -> own.problems());
+    }
+
+    void onStarted() {
+        cluster.ifPresent(ClusterHealth::onStarted);
+    }
+
+    void onUsedBuilds(Set<String> builds) {
+        cluster.ifPresent(health -> health.onUsedBuilds(builds));
     }
 
     void onScrubbed(Scrubber.Status status) {

@@ -54,7 +54,8 @@ final class ImageTimelines implements TimelineStore {
     @Override
     public CompletionStage<Base> make(TimelineId timeline) {
         return Blocking.run(blocking, () -> {
-            String image = images.ensureForNewDatabases();
+            // Otherwise the build would depend on the node that happens to create the database.
+            String image = images.ensureForNewDatabases(nodes::peersHaveBuild);
             return new Base(image, images.newBase(image, timeline));
         });
     }

@@ -131,6 +131,7 @@ public final class Node {
         Node node = new Node(new NodeContext(settings, pki, system, resources), journal, gateway);
         try {
             node.startRoles(binaries, earlier, waiting);
+            node.health.onStarted();
             return node;
         } catch (IOException | SQLException | RuntimeException e) {
             node.stopAllButGateway(Deadline.in(FAILED_START_STOP_LIMIT));
@@ -286,6 +287,12 @@ public final class Node {
         ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
         wait.untilMemberIsUp();
+        Runnable awaitCompute = () -> compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));
+        if (gatewaySettings.isPresent() && !gateway.isListening() && hasOtherGateway()) {
+            // A client tries its next host if the port is closed, but waits for a Gateway that has accepted it.
+            awaitCompute.run();
+            wait.until(GatewayRole.tryLogin(catalog.directory(), databases), "Waiting for a compute node to answer.");
+        }
         gatewaySettings.ifPresent(prepared -> gateway.start(
                 prepared, new MaintenanceLogins(catalog.directory(), Siblings.client(system)), databases));
         metering.start(system);
@@ -294,7 +301,7 @@ public final class Node {
                     system, catalog, discovery.pageservers(), journal.isInSystemDatabase(), health::onScrubbed);
             control.start(catalog, databases, gate, metering.usage());
         }
-        compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));
+        awaitCompute.run();
     }
 
     private void onLostCompute() {

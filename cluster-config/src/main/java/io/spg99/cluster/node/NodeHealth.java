@@ -27,6 +27,9 @@ final class NodeHealth implements Health {
 
     private static final Duration CATALOG_PING_INTERVAL = Duration.ofSeconds(5);
 
+    /** The query reads the rows of all databases. */
+    private static final Duration BUILDS_INTERVAL = Duration.ofSeconds(20);
+
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final SafekeeperRole ownSafekeepers;
@@ -58,13 +61,24 @@ final class NodeHealth implements Health {
         checks.start(nodes);
     }
 
-    /** Pings the catalog now, and then periodically until the node stops. */
+    /** Pings the catalog and reads which builds are in use: now, and then periodically until the node stops. */
     void watch(Catalog catalog) {
         ping(catalog);
         ActorSystem<?> system = node.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
                         CATALOG_PING_INTERVAL, CATALOG_PING_INTERVAL, () -> ping(catalog), system.executionContext());
+        system.scheduler()
+                .scheduleWithFixedDelay(
+                        Duration.ZERO,
+                        BUILDS_INTERVAL,
+                        () -> catalog.databases().builds().thenAccept(checks::onUsedBuilds),
+                        system.executionContext());
+    }
+
+    /** All roles of the node are running. */
+    void onStarted() {
+        checks.onStarted();
     }
 
     void onScrubbed(Scrubber.Status status) {

@@ -71,6 +71,7 @@ final class NodeList implements ClusterNodes {
         NodeRegistry.Ports ports = new NodeRegistry.Ports(
                 drained -> drain.set(Drain.Reason.OPERATOR, drained),
                 drain::databases,
+                drain::check,
                 () -> drain.reasons().isEmpty(),
                 records -> Blocking.run(blocking, () -> {
                     if (file.isPresent()) {

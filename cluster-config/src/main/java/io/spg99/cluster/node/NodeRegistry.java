@@ -17,6 +17,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorRefResolver;
@@ -71,6 +72,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     /**
      * @param drain     begins or ends the drain of this node
      * @param databases how many are awake on this node
+     * @param check     tells how far the drain of this node has come
      * @param accepting whether this node takes new databases
      * @param store     writes this node's copy, off the actor
      * @param publish   is given the table after each change
@@ -78,6 +80,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     record Ports(
             Consumer<Boolean> drain,
             IntSupplier databases,
+            Supplier<DrainCheck.Result> check,
             BooleanSupplier accepting,
             Function<NodeRecords, CompletionStage<?>> store,
             Consumer<NodeTable> publish,
@@ -245,13 +248,17 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     }
 
     private void report() {
-        int databases = ports.databases().getAsInt();
+        DrainCheck.Result drain = records.drained(self.name()) ? ports.check().get() : DrainCheck.Result.PROCEEDING;
         Load last = loads.get(self.uid());
         long drainedSince = 0;
-        if (records.drained(self.name()) && databases == 0) {
+        if (drain.finished()) {
             drainedSince = last == null || last.drainedSince() == 0 ? now() : last.drainedSince();
         }
-        Load load = new Load(databases, ports.accepting().getAsBoolean(), drainedSince);
+        Load load = new Load(
+                ports.databases().getAsInt(),
+                ports.accepting().getAsBoolean(),
+                drainedSince,
+                drain.obstacle().orElse(null));
         loads.put(self.uid(), load);
         Report report =
                 new Report(self.uid(), load, records.digest(), getContext().getSelf());

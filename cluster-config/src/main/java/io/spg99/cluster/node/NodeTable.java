@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The nodes as a control node lists them, and the rules for changing them. A member's state comes from this node's own
@@ -29,9 +30,14 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
      * What a member reports of itself.
      *
      * @param accepting    whether it takes new databases
-     * @param drainedSince when it had been drained and had no database left, in milliseconds of the epoch; otherwise 0
+     * @param drainedSince when its drain finished, in milliseconds of the epoch; otherwise 0
+     * @param obstacle     why its drain cannot finish; null if it can, and from an earlier release
      */
-    record Load(int databases, boolean accepting, long drainedSince) {}
+    record Load(
+            int databases,
+            boolean accepting,
+            long drainedSince,
+            @Nullable String obstacle) {}
 
     private record Row(ClusterNode node, Facts facts, Optional<SeenMember> member) {}
 
@@ -157,6 +163,9 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
                 .filter(load -> member.reachable() && member.facts().has(Role.COMPUTE))
                 .map(Load::databases);
         ClusterNode node = node(member.name(), member.facts(), state, since, drained, databases);
+        if (state.equals("draining")) {
+            node = node.withDrainObstacle(load(member).map(Load::obstacle).orElse(null));
+        }
         return new Row(node, member.facts(), Optional.of(member));
     }
 

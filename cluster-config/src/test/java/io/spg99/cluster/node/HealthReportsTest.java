@@ -23,7 +23,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -75,6 +77,30 @@ class HealthReportsTest {
 
     private static void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what).atMost(Duration.ofMinutes(2)).until(condition);
+    }
+
+    @Test
+    void givenANodeThatIsStarting_thenItMissesItsSafekeepersOnlyOnceItHasStarted() {
+        ActorSystem<Void> control = start(Role.CONTROL, List.of());
+        ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry());
+        health.onStarting(Instant.EPOCH);
+        AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+        AtomicInteger rounds = new AtomicInteger();
+        Supplier<ClusterView> nothing = () -> {
+            rounds.incrementAndGet();
+            now.updateAndGet(time -> time.plusSeconds(5));
+            return new ClusterView(List.of(), Set.of(), Map.of(), List.of(), Set.of(), Set.of());
+        };
+        control.systemActorOf(
+                HealthCollector.create(new HealthCollector.Ports(nothing, health, 100, now::get)),
+                "collector",
+                Props.empty());
+
+        await("two diagnoses, further apart than the grace", () -> rounds.get() >= 3);
+        assertEquals(List.of(), health.problems());
+
+        health.onStarted();
+        await("the problems", () -> !health.problems().isEmpty());
     }
 
     @Test

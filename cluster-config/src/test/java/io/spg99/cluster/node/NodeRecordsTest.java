@@ -104,7 +104,7 @@ class NodeRecordsTest {
         assertEquals("[db1 up 10, db2 draining 20]", shown(table(drained, DB1, DB2)));
         assertEquals(
                 "[db1 up 10, db2 drained 25]",
-                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25)), true)));
+                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25, null)), true)));
         assertEquals("[db1 up 10, db2 up 21]", shown(table(drained.withDrained("db2", false, 5), DB1, DB2)));
     }
 
@@ -115,7 +115,7 @@ class NodeRecordsTest {
         assertRefused(last, table(BOTH, DB1), "db1", Change.DRAIN);
         assertRefused(last, table(BOTH, DB1, DB2.withReachable(false, 20)), "db1", Change.DRAIN);
         assertRefused(last, table(BOTH.withDrained("db2", true, 20), DB1, DB2), "db1", Change.DRAIN);
-        NodeTable unfit = new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0)), true);
+        NodeTable unfit = new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0, null)), true);
         assertRefused(last, unfit, "db1", Change.DRAIN);
 
         Facts earlier = new Facts("host3:17355", List.of("gateway"), "0.9", false, 0, "");

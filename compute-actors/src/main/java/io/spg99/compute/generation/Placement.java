@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -31,7 +32,8 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  * node's actors. Where a candidate of the same writer has been before, which came to nothing, the next one goes last. For any thread.
  *
  * <p>Only nodes that have the timeline's PostgreSQL build are used. One that takes no generations, for example because
- * it is drained, is used only if no other node does.
+ * it is drained, is used only if the database could not run otherwise. Such a node's drain does not finish, and a
+ * database begins no move while {@link #hasOpenNode} is false.
  */
 public final class Placement
         implements BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>>, Relocation {
@@ -128,6 +130,14 @@ public final class Placement
         return addressOf(databaseId, generation).flatMap(peers::name);
     }
 
+    @Override
+    public boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
+        Optional<Address> left = leaves.isPresent() ? addressOf(databaseId, leaves.getAsInt()) : Optional.empty();
+        return withBuildOf(image).stream()
+                .filter(place -> leaves.isEmpty() || !place.elsewhere().equals(left))
+                .anyMatch(this::isOpen);
+    }
+
     /** Returns the address of the node that runs a generation, if that is another node. */
     public Optional<Address> addressOf(String databaseId, int generation) {
         return running.getOrDefault(new Run(databaseId, generation), Place.HERE).elsewhere();
@@ -178,24 +188,32 @@ public final class Placement
         return best;
     }
 
-    /** If no node has the build, the start fails on this one, with an error that names the build. */
+    private List<Place> withBuildOf(String image) {
+        return ImageKeys.buildOf(image).map(this::withBuild).orElse(places);
+    }
+
     private List<Place> withBuild(String build) {
-        List<Place> found = places.stream()
+        return places.stream()
                 .filter(place -> place.host()
                         .map(host -> peers.hasBuild(host.path().address(), build))
                         .orElseGet(() -> peers.hasBuildHere(build)))
                 .toList();
-        return found.isEmpty() ? List.of(Place.HERE) : found;
     }
 
     private List<Place> usable(GenerationSpec spec) {
-        List<Place> all = ImageKeys.buildOf(spec.image()).map(this::withBuild).orElse(places);
-        List<Place> open = all.stream()
-                .filter(place -> place.host()
-                        .map(host -> peers.takesGenerations(host.path().address()))
-                        .orElseGet(peers::takesGenerationsHere))
-                .toList();
+        List<Place> all = withBuildOf(spec.image());
+        if (all.isEmpty()) {
+            // The start fails here, with an error that names the build.
+            return List.of(Place.HERE);
+        }
+        List<Place> open = all.stream().filter(this::isOpen).toList();
         return open.isEmpty() ? all : open;
+    }
+
+    private boolean isOpen(Place place) {
+        return place.host()
+                .map(host -> peers.takesGenerations(host.path().address()))
+                .orElseGet(peers::takesGenerationsHere);
     }
 
     /** Tries the nodes in turn, this one last. Different databases start with different nodes. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
@@ -13,6 +14,15 @@ public interface Relocation {
     default Optional<Behavior<GenerationCommand>> adopt(
             String databaseId, int generation, ActorRef<GenerationEvent> owner) {
         return Optional.empty();
+    }
+
+    /**
+     * Returns true if a node that takes databases has the build of this base image.
+     *
+     * @param leaves a generation of the database whose node does not count
+     */
+    default boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
+        return true;
     }
 
     /** Returns the name of the node that runs a generation, if that is another node. */

@@ -40,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -152,7 +153,12 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** Like {@link #ensure}, for the build that the tenants' new databases get. */
     public String ensureForNewDatabases() throws IOException {
-        Optional<String> added = builds.flatMap(PostgresBuilds::forNewDatabases);
+        return ensureForNewDatabases(build -> true);
+    }
+
+    /** The same, with an added build only if {@code allowed} accepts its name. */
+    public String ensureForNewDatabases(Predicate<String> allowed) throws IOException {
+        Optional<String> added = builds.flatMap(all -> all.forNewDatabases(allowed));
         if (added.isEmpty()) {
             return ensure();
         }

@@ -2,6 +2,8 @@ package io.spg99.compute.generation;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -227,6 +229,19 @@ class PlacementTest {
         expectHere(5);
         beginOn("image-of-nowhere", 6, OptionalInt.empty(), 2);
         expectHere(6);
+    }
+
+    @Test
+    void givenABuildThatOnlyAClosedNodeOrTheWritersNodeHas_thenADatabaseHasNoNodeToMoveTo() {
+        nodes(1);
+        beginOn("image-on-here", 2, OptionalInt.empty(), 0);
+        expectHere(2);
+        assertTrue(placement.hasOpenNode("db", "image-on-here", OptionalInt.empty()));
+        assertFalse(placement.hasOpenNode("db", "image-on-here", OptionalInt.of(2)));
+        openHere.set(false);
+        assertFalse(placement.hasOpenNode("db", "image-on-here", OptionalInt.empty()));
+        assertFalse(placement.hasOpenNode("db", "image-on-nowhere", OptionalInt.empty()));
+        assertTrue(placement.hasOpenNode("db", "image-on-there", OptionalInt.empty()));
     }
 
     private void beginOn(String image, int generation, OptionalInt writer, int failures) {

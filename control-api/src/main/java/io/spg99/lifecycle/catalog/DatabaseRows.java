@@ -24,6 +24,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -292,6 +294,22 @@ public final class DatabaseRows implements DatabaseCatalog {
                     }
                 }
                 return names;
+            }
+        });
+    }
+
+    /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
+    public CompletionStage<Set<String>> builds() {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement("""
+                            SELECT DISTINCT view ->> 'postgres_build' FROM catalog.database
+                            WHERE view ->> 'postgres_build' IS NOT NULL AND state <> 'deleting'""");
+                    ResultSet rows = select.executeQuery()) {
+                Set<String> builds = new TreeSet<>();
+                while (rows.next()) {
+                    builds.add(rows.getString(1));
+                }
+                return builds;
             }
         });
     }

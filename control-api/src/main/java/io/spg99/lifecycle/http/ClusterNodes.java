@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
@@ -103,6 +104,7 @@ public interface ClusterNodes {
      * @param drained whether an operator has drained it; this lasts over restarts
      * @param databases how many are awake on it; null if it is no running compute node, or does not report them
      * @param zone    null if it has none
+     * @param drainObstacle why a node that is {@code draining} cannot finish, and what to do; otherwise null
      */
     record ClusterNode(
             String name,
@@ -113,10 +115,31 @@ public interface ClusterNodes {
             Instant since,
             boolean drained,
             @Nullable Integer databases,
-            @Nullable String zone) {
+            @Nullable String zone,
+
+            @JsonProperty("drain_obstacle") @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            String drainObstacle) {
 
         public ClusterNode {
             roles = List.copyOf(roles);
+        }
+
+        /** A node without an obstacle to its drain. */
+        public ClusterNode(
+                String name,
+                String address,
+                List<String> roles,
+                String version,
+                String state,
+                Instant since,
+                boolean drained,
+                @Nullable Integer databases,
+                @Nullable String zone) {
+            this(name, address, roles, version, state, since, drained, databases, zone, null);
+        }
+
+        public ClusterNode withDrainObstacle(@Nullable String obstacle) {
+            return new ClusterNode(name, address, roles, version, state, since, drained, databases, zone, obstacle);
         }
 
         /** A node without a zone. */

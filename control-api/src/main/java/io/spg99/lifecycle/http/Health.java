@@ -54,7 +54,8 @@ public interface Health {
         DAMAGE,
         POSTGRES_BUILD,
         ZONE,
-        IMPORT;
+        IMPORT,
+        DRAIN;
 
         @JsonValue
         public String word() {

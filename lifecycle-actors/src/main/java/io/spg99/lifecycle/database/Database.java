@@ -258,8 +258,16 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Move(MoveKind kind, int generation, boolean urgent, ActorRef<Movable> replyTo)
             implements Command, LifecycleMessage {}
 
-    /** Sharding may now move the actor, or the generation is no longer in use. */
-    public record Movable(String databaseId, int generation) implements LifecycleMessage {}
+    /**
+     * Sharding may now move the actor, or the generation is no longer in use.
+     *
+     * @param stays says instead that no other node can run the writer, so the sender should not wait for it
+     */
+    public record Movable(String databaseId, int generation, boolean stays) implements LifecycleMessage {
+        public Movable(String databaseId, int generation) {
+            this(databaseId, generation, false);
+        }
+    }
 
     /** Sharding's stop message: stops the writer cleanly, and then the actor. */
     public enum Leave implements Command {
@@ -854,10 +862,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             step.then().accept(database);
             lag.update(database, storage);
             replicas.update(database);
+            projection.removeEndedTrouble(database);
             return Effect().none();
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
-                .thenRun((DatabaseState state) -> step.then().accept((Existing) state));
+                .thenRun((DatabaseState state) -> {
+                    step.then().accept((Existing) state);
+                    projection.removeEndedTrouble((Existing) state);
+                });
     }
 
     private EffectBuilder<DatabaseEvent, DatabaseState> persist(

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.Database.Move;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,6 +26,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Moves databases off this compute node: all of them while it is drained, and sleeping ones while it is closed or has
  * more than its share. In each round it asks Database actors to get ready, and offers the shards in which all actors
  * are. {@link ShardAllocation} then moves those. Nothing moves while no other node takes databases.
+ * A shard also stays while it has an awake database that no other node can run.
  */
 public final class Evacuation {
 
@@ -42,6 +44,9 @@ public final class Evacuation {
 
     /** The awake databases of a node switch in about this many batches, which fit into the time of a stop. */
     private static final int BATCHES = 5;
+
+    /** A database that has not repeated for this many rounds that it must stay is expected to move again. */
+    private static final int STAYING_ROUNDS = 15;
 
     public sealed interface Message {}
 
@@ -121,6 +126,9 @@ public final class Evacuation {
     /** The databases whose actors were here during this drain. */
     private final Set<String> departed = new HashSet<>();
 
+    /** The databases that no other node can run, each with the number of rounds since it has said so. */
+    private final Map<String, Integer> staying = new HashMap<>();
+
     /** The rounds in a row in which all shards were offered and none has gone. */
     private int ignored;
 
@@ -167,7 +175,11 @@ public final class Evacuation {
     }
 
     private void onAnswered(Movable movable) {
-        answered.add(movable);
+        if (!movable.stays()) {
+            answered.add(movable);
+        } else if (mode instanceof Draining) {
+            staying.put(movable.databaseId(), 0);
+        }
         if (!timers.isTimerActive(Timer.ANSWER_BATCH)) {
             timers.startSingleTimer(Timer.ANSWER_BATCH, ANSWER_BATCH);
         }
@@ -176,17 +188,22 @@ public final class Evacuation {
     private void onMode(Mode next) {
         if (!next.equals(mode)) {
             mode = next;
-            urgent = false;
             ignored = 0;
             asked = List.of();
             answered.clear();
             departed.clear();
-            timers.cancel(Timer.PATIENCE);
-            if (next instanceof Draining draining) {
-                timers.startSingleTimer(Timer.PATIENCE, draining.patience());
-            }
+            staying.clear();
+            resetPatience();
         }
         beginRound();
+    }
+
+    private void resetPatience() {
+        urgent = false;
+        timers.cancel(Timer.PATIENCE);
+        if (mode instanceof Draining draining) {
+            timers.startSingleTimer(Timer.PATIENCE, draining.patience());
+        }
     }
 
     private void onAwaitEnd(ActorRef<Done> replyTo) {
@@ -218,7 +235,7 @@ public final class Evacuation {
         listing = false;
         timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
         boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();
-        ignored = unmoved && ready().size() == shards.size() ? ignored + 1 : 0;
+        ignored = unmoved && ready().size() == leavingShards() ? ignored + 1 : 0;
         local.ifPresent(now -> shards = now);
         answeredBefore = answered;
         answered = new HashSet<>();
@@ -235,16 +252,37 @@ public final class Evacuation {
     }
 
     private void drain() {
-        ask(List.copyOf(shards.actors().keySet()), MoveKind.ACTOR);
+        staying.replaceAll((databaseId, rounds) -> rounds + 1);
+        if (staying.values().removeIf(rounds -> rounds > STAYING_ROUNDS)) {
+            // A database that can move only now gets the whole time for a handoff.
+            resetPatience();
+        }
+        ask(shards.actors().keySet().stream().filter(shard -> !stays(shard)).toList(), MoveKind.ACTOR);
+        // The other databases of such a shard are not asked, because they would prepare a move that cannot happen.
+        shards.actors().values().stream()
+                .flatMap(Set::stream)
+                .filter(staying::containsKey)
+                .forEach(databaseId -> databases.tell(databaseId, new Move(MoveKind.ACTOR, 0, urgent, answers)));
         shards.actors().values().forEach(departed::addAll);
         for (HostedRun run : hosted) {
             databases.tell(run.databaseId(), new Move(MoveKind.GENERATION, run.generation(), urgent, answers));
         }
-        boolean hostsNothing = hosted.stream().allMatch(run -> isMovable(run.databaseId(), run.generation()));
+        boolean hostsNothing = hosted.stream()
+                .allMatch(
+                        run -> staying.containsKey(run.databaseId()) || isMovable(run.databaseId(), run.generation()));
         // A promotion needs the journal and the Safekeepers, which a stop would disturb.
-        if (hostsNothing && (shards.size() == 0 ? withCandidate().isEmpty() : ignored >= IGNORED_ROUNDS)) {
+        if (hostsNothing && (leavingShards() == 0 ? withCandidate().isEmpty() : ignored >= IGNORED_ROUNDS)) {
             tellWaiting();
         }
+    }
+
+    private boolean stays(String shard) {
+        return actorsOf(shard).stream().anyMatch(staying::containsKey);
+    }
+
+    private long leavingShards() {
+        return shards.size()
+                - shards.actors().keySet().stream().filter(this::stays).count();
     }
 
     /** Returns this node's present and former databases that have a candidate which does not serve yet. */
@@ -273,6 +311,7 @@ public final class Evacuation {
 
     private List<String> ready() {
         return asked.stream()
+                .filter(shard -> !stays(shard))
                 .filter(shard -> urgent || actorsOf(shard).stream().allMatch(databaseId -> isMovable(databaseId, 0)))
                 .sorted()
                 .limit(surplus())

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.compute.generation.PeerNodes;
+import io.spg99.storage.postgres.PostgresBuilds;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,26 @@ public final class NodeStates implements PeerNodes {
         states.values().stream()
                 .filter(state -> state.address().hasGlobalScope())
                 .forEach(state -> builds.addAll(state.builds()));
+        return builds;
+    }
+
+    /** Returns true if none of the other compute nodes is known to lack this build. */
+    public boolean peersHaveBuild(String build) {
+        return states.values().stream()
+                .filter(state -> state.address().hasGlobalScope())
+                .allMatch(state -> state.builds().contains(build));
+    }
+
+    public boolean hasOpenPeer() {
+        return !openPeers().isEmpty();
+    }
+
+    /** Returns the builds of this node that none of the other nodes has which take databases. */
+    public Set<String> buildsOnlyHere() {
+        Set<String> builds = new TreeSet<>(ownBuilds());
+        openPeers().forEach(peer -> builds.removeAll(peer.builds()));
+        // Every node has this one, also a node of a release that reports no builds.
+        builds.remove(PostgresBuilds.BUNDLED);
         return builds;
     }
 

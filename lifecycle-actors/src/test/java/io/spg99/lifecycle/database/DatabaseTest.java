@@ -154,7 +154,6 @@ class DatabaseTest {
         world.demand();
         world.prepared(world.expectPrepare(2));
         QuorumCommand.Follow follow = world.accepting(2);
-        world.expectPools(PoolsCommand.WriterComing.class);
         world.configured(2);
         assertEquals(2, world.expectPools(PoolsCommand.WriterReady.class).generation());
         world.expectState("booting");
@@ -192,53 +191,74 @@ class DatabaseTest {
         world.pools.expectNoMessage(Duration.ofMillis(50));
     }
 
+    /** Leaves a stopped database whose generation 2 has created the owner role. */
+    private void createAndConfigure() {
+        world.create();
+        world.wake(2);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.accepted();
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "stopped");
+        world.expectRelease(2);
+        world.expectState("stopped");
+    }
+
     @Test
-    void givenSomebodyWaiting_whenTheServerAccepts_thenThePoolsKnowWhatComesOnceAndOfThisGenerationOnly() {
+    void givenAFirstWake_whenTheServerAcceptsWithoutTheOwnerRole_thenNoGatewayLogsInAhead() {
         world.create();
         world.demand();
         world.prepared(world.expectPrepare(2));
+        world.accepting(2);
         world.pools.expectNoMessage(Duration.ofMillis(20));
-        QuorumCommand.Follow follow = world.accepting(2);
+    }
+
+    @Test
+    void givenSomebodyWaiting_whenTheServerAccepts_thenThePoolsKnowWhatComesOnceAndOfThisGenerationOnly() {
+        createAndConfigure();
+        world.demand();
+        world.prepared(world.expectPrepare(3));
+        world.pools.expectNoMessage(Duration.ofMillis(20));
+        QuorumCommand.Follow follow = world.accepting(3);
         assertEquals(
                 new PoolsCommand.WriterComing(
-                        2, new WriterLocation(Samples.WRITER.host(), Samples.WRITER.port(), Optional.empty())),
+                        3, new WriterLocation(Samples.WRITER.host(), Samples.WRITER.port(), Optional.empty())),
                 world.expectPools(PoolsCommand.WriterComing.class));
         world.following(follow);
-        world.configured(2);
-        assertEquals(2, world.expectPools(PoolsCommand.WriterReady.class).generation());
+        world.configured(3);
+        assertEquals(3, world.expectPools(PoolsCommand.WriterReady.class).generation());
         world.expectWritten(DatabaseEvent.GenerationReady.class);
-        world.say(new GenerationEvent.Accepting(2, Samples.WRITER));
+        world.say(new GenerationEvent.Accepting(3, Samples.WRITER));
         world.pools.expectNoMessage(Duration.ofMillis(50));
     }
 
     @Test
-    void givenAWriterThatComes_whenItEndsBeforeReady_thenThatIsTakenBackAndTheNextOneIsSaidToCome() {
-        world.create();
+    void givenAWriterThatComes_whenItEndsBeforeReady_thenThatIsTakenBackAndTheNextOneServes() {
+        createAndConfigure();
         world.demand();
-        world.prepared(world.expectPrepare(2));
-        world.accepting(2);
-        world.expectPools(PoolsCommand.WriterComing.class);
-        world.ended(2, "crash");
-        world.expectRelease(2);
-        world.expectPools(PoolsCommand.WriterGone.class);
-        world.expectWritten(DatabaseEvent.GenerationFailed.class);
-        world.say(new GenerationEvent.Accepting(2, Samples.WRITER));
-        world.pools.expectNoMessage(Duration.ofMillis(20));
-        world.timePassesUntilItActs(Duration.ofMillis(100));
         world.prepared(world.expectPrepare(3));
         world.accepting(3);
-        assertEquals(3, world.expectPools(PoolsCommand.WriterComing.class).generation());
+        world.expectPools(PoolsCommand.WriterComing.class);
+        world.ended(3, "crash");
+        world.expectRelease(3);
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.expectWritten(DatabaseEvent.GenerationFailed.class);
+        world.say(new GenerationEvent.Accepting(3, Samples.WRITER));
+        world.pools.expectNoMessage(Duration.ofMillis(20));
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        world.boot(4);
     }
 
     @Test
     void givenAWriterThatComes_whenThePoolsAreNew_thenTheyAreToldToo() {
-        world.create();
+        createAndConfigure();
+        world.restart();
         world.database.tell(new Database.Start(world.replies.getRef()));
         assertEquals("booting", world.accepted().state());
-        world.prepared(world.expectPrepare(2));
-        world.accepting(2);
+        world.prepared(world.expectPrepare(4));
+        world.accepting(4);
         world.database.tell(new Database.FromGateway(new LeaseCommand.Acquire("gw1", world.gateway.getRef())));
-        assertEquals(2, world.expectPools(PoolsCommand.WriterComing.class).generation());
+        assertEquals(4, world.expectPools(PoolsCommand.WriterComing.class).generation());
         world.expectPools(PoolsCommand.FromGateway.class);
     }
 
@@ -350,8 +370,7 @@ class DatabaseTest {
         world.pools.expectNoMessage(Duration.ZERO);
         world.prepared(prepare);
         world.following(world.quorum.expectMessageClass(QuorumCommand.Follow.class));
-        assertEquals(2, world.expectPools(PoolsCommand.WriterComing.class).generation());
-        world.expectPools(PoolsCommand.WriterReady.class);
+        assertEquals(2, world.expectPools(PoolsCommand.WriterReady.class).generation());
         assertEquals(List.of(2), world.recovering);
     }
 
@@ -403,7 +422,6 @@ class DatabaseTest {
         world.demand();
         world.prepared(world.expectPrepare(2));
         world.accepting(2);
-        world.expectPools(PoolsCommand.WriterComing.class);
         world.timePassesUntilItActs(Duration.ofSeconds(60));
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
         world.expectPools(PoolsCommand.WriterGone.class);
@@ -907,6 +925,17 @@ class DatabaseTest {
             DatabaseView view = world.described();
             return view.lastError().equals(Optional.of("alone"));
         });
+    }
+
+    @Test
+    void givenACreationThatWasDelayed_whenItSucceeds_thenTheCatalogKeepsNoError() {
+        world.database.tell(new Database.Create(Samples.spec(world.id), world.replies.getRef()));
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Unavailable("alone"));
+        world.timePassesUntilItActs(Duration.ofSeconds(1));
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        world.expectState("stopped");
+        await("the error has ended")
+                .until(() -> world.catalog.views.getLast().lastError().isEmpty());
     }
 
     @Test

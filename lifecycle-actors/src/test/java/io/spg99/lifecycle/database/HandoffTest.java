@@ -481,6 +481,21 @@ class HandoffTest {
     }
 
     @Test
+    void givenNoNodeThatCouldRunIt_whenItIsToMove_thenItSaysSoAndBeginsNoHandoffUntilThereIsOne() {
+        world.hasOpenNode.set(false);
+        askToMove(MoveKind.ACTOR, true);
+        node.expectMessage(new Database.Movable(world.id, 0, true));
+        askToMove(MoveKind.GENERATION, true);
+        node.expectMessage(new Database.Movable(world.id, 2, true));
+        world.generation.expectNoMessage(Duration.ofMillis(50));
+        assertEquals(1, world.started.size());
+
+        world.hasOpenNode.set(true);
+        askToMove(MoveKind.GENERATION, false);
+        prepare(3);
+    }
+
+    @Test
     void givenReady_whenOnlySleepingDatabasesAreToMove_thenNothingHappens() {
         askToMove(MoveKind.ACTOR_IF_ASLEEP, false);
         assertEquals(ScaleState.STEADY.name(), world.describe(1, END).scaleState());

@@ -45,6 +45,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -118,6 +119,8 @@ final class World {
     /** Whether a candidate outlives its actor, as one does on another node. */
     final AtomicBoolean keepsCandidates = new AtomicBoolean();
 
+    final AtomicBoolean hasOpenNode = new AtomicBoolean(true);
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -177,6 +180,11 @@ final class World {
                 clock,
                 history,
                 new Relocation() {
+                    @Override
+                    public boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
+                        return hasOpenNode.get();
+                    }
+
                     @Override
                     public Optional<Behavior<GenerationCommand>> adopt(
                             String databaseId, int number, ActorRef<GenerationEvent> adopter) {
@@ -492,8 +500,8 @@ final class World {
     }
 
     /**
-     * The next word to the pools but SetIdleTimeout, with which each of their lives begins, and WriterComing, which every
-     * start says if there are pools.
+     * The next word to the pools but SetIdleTimeout, with which each of their lives begins, and WriterComing, which the
+     * start of a configured database says if there are pools.
      */
     <T extends PoolsCommand> T expectPools(Class<T> type) {
         PoolsCommand next = pools.receiveMessage();

@@ -55,21 +55,22 @@ final class PlannedWork {
         this.cluster = cluster;
     }
 
-    /** Outside {@code -Plong} only the first machine restarts. It has the system database and the shard coordinator. */
+    /**
+     * Outside {@code -Plong} only the first machine restarts. It has the system database and the shard coordinator. One
+     * database also has pooled clients of five other roles than the owner.
+     */
     void restartEachMachine() throws Exception {
         Upgrade upgrade = new Upgrade(cluster, Optional.empty());
         List<Duration> pauses = new ArrayList<>();
         for (int machine : ThreeMachines.ALL.subList(0, Rounds.of(1, ThreeMachines.ALL.size()))) {
             try {
                 startLedgers(machine);
-                CompletableFuture<Boolean> notice = CompletableFuture.supplyAsync(() -> acceptsWhenNotReady(machine));
-                upgrade.stop(machine);
-                assertTrue(notice.join(), "the Gateway closed before the node reported not ready");
-                awaitProgress();
-                assertFalse(writers(machine).contains(machine));
-                upgrade.installAndStart(machine);
-                cluster.awaitAllReady();
-                awaitProgress();
+                String database = DATABASES.get(Math.max(0, writers(machine).indexOf(machine)));
+                try (RoleClients roles = roleClients(database, others(machine).getFirst(), 2)) {
+                    roles.connect();
+                    ledgers.forEach(Ledger::takeLongestGap);
+                    roles.checkDuring(() -> restart(upgrade, machine));
+                }
                 pauses.add(longestPause("restart of db" + machine));
                 verifyLedgers(Set.of());
             } finally {
@@ -77,6 +78,17 @@ final class PlannedWork {
             }
         }
         requireAtMost(RESTART_PAUSE, pauses);
+    }
+
+    private void restart(Upgrade upgrade, int machine) throws Exception {
+        CompletableFuture<Boolean> notice = CompletableFuture.supplyAsync(() -> acceptsWhenNotReady(machine));
+        upgrade.stop(machine);
+        assertTrue(notice.join(), "the Gateway closed before the node reported not ready");
+        awaitProgress();
+        assertFalse(writers(machine).contains(machine));
+        upgrade.installAndStart(machine);
+        cluster.awaitAllReady();
+        awaitProgress();
     }
 
     private boolean acceptsWhenNotReady(int machine) {
@@ -102,7 +114,7 @@ final class PlannedWork {
             List<Integer> before = writers(ThreeMachines.ALL.getLast());
             machine = Collections.max(before, Comparator.comparingInt(one -> Collections.frequency(before, one)));
             try (RoleClients roles = roleClients(
-                    DATABASES.get(before.indexOf(machine)), others(machine).getFirst())) {
+                    DATABASES.get(before.indexOf(machine)), others(machine).getFirst(), 100)) {
                 roles.connect();
                 roles.checkDuring(() -> drain(machine, Collections.frequency(before, machine)));
             }
@@ -130,12 +142,13 @@ final class PlannedWork {
         requireAtMost(RESTART_PAUSE, List.of(longestPause("drain of db" + machine)));
     }
 
-    private RoleClients roleClients(String database, int gateway) {
+    private RoleClients roleClients(String database, int gateway, int clientsOfARole) {
         return new RoleClients(
                 cluster.jdbcUrl(database, gateway),
                 cluster.dsn().json().path("user").asText(),
                 cluster.dsn().json().path("password").asText(),
-                ROLE_CLIENTS_AT_ONCE);
+                ROLE_CLIENTS_AT_ONCE,
+                clientsOfARole);
     }
 
     private long completedHandoffs() throws IOException {

@@ -55,6 +55,11 @@ final class Terminal {
                 javaOptions(), options.stream().map(word -> '"' + word + '"').toList());
     }
 
+    /** The directory in which this machine remembers its PostgreSQL builds. */
+    Path builds() {
+        return home.resolve("builds");
+    }
+
     private Path javaOptions() {
         return home.resolve("java.options");
     }
@@ -81,6 +86,7 @@ final class Terminal {
         environment.put("SPG99_PASSPHRASE", "correct horse battery staple");
         environment.put("HOME", home.toString());
         environment.put("SPG99_NODE_DATA", data.toString());
+        environment.put("SPG99_POSTGRES_BUILDS", builds().toString());
         // The machines reach only each other.
         environment.put("no_proxy", "*");
         return builder.start();

@@ -107,32 +107,38 @@ class ThreeMachinesIT {
 
     @Test
     @Order(7)
+    void whenOneMachineAloneHasABuild_thenNoNewDatabaseGetsItAndItsDrainSaysWhyItCannotFinish() throws Exception {
+        new UnevenBuilds(cluster).createAndDrain();
+    }
+
+    @Test
+    @Order(8)
     void whenAMachineIsReplaced_thenNothingIsLostAndItsCertificateStopsWorking() throws Exception {
         new MachineReplacement(cluster).replace();
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void whenTheCaAndTheMasterKeyAreRotated_thenNoTransactionFails() throws Exception {
         new RotationOfKeys(cluster).rotate();
     }
 
     @Test
-    @Order(9)
+    @Order(10)
     void whenAllMachinesLosePower_thenTwoServeAllDatabasesAndARevokedKeyStaysRevoked() throws Exception {
         cluster.configureShippedFailureDetector();
         new PowerFailure(cluster).survive();
     }
 
     @Test
-    @Order(10)
+    @Order(11)
     void whenTheSystemDatabasesMachineFreezes_thenClientsOfTheOtherGatewaysCommitAgain() throws Exception {
         cluster.runWithShippedFailureDetector();
         new PlannedWork(cluster).freezeMachines();
     }
 
     @Test
-    @Order(11)
+    @Order(12)
     void whenAllDisksAreLost_thenTheManualsCommandsRecoverTheClusterFromTheBucket() throws Exception {
         new LossOfAllDisks(cluster).recover();
     }

@@ -354,6 +354,10 @@ class GroupsIT {
                             "late",
                             Limits.HANG,
                             json -> json.path("state").asText().equals("stopped"));
+            await(
+                    "the list has no old error",
+                    () -> !api().text("/v2/tenants/" + sleeping.tenant() + "/dbs")
+                            .contains("cannot be reached"));
             assertEquals(404, api().get(unwanted.path()).status());
             for (Ledger ledger : first.values()) {
                 ledger.awaitProgress(5);

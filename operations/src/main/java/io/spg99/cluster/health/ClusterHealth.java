@@ -7,10 +7,13 @@ import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.Health.Problem;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 
 /** Holds the latest result of a control node's {@link HealthCollector}, for the API and as metrics. */
 public final class ClusterHealth {
@@ -19,11 +22,16 @@ public final class ClusterHealth {
     private static final List<String> STATES =
             List.of("joining", "up", "draining", "drained", "leaving", "stopped", "unreachable", "down");
 
+    /** A start that takes longer is waiting for something, and the problems then say for what. */
+    static final Duration START_LIMIT = Duration.ofMinutes(1);
+
     private final LabelledGauges problemGauges;
     private final LabelledGauges nodeGauges;
     private final KnownDamage damage;
 
     private volatile List<Fault> imports = List.of();
+    private volatile Set<String> usedBuilds = Set.of();
+    private volatile Instant startingUntil = Instant.MIN;
     private volatile List<Problem> problems = List.of();
     private volatile ClusterFigures figures = ClusterFigures.NONE;
 
@@ -52,6 +60,28 @@ public final class ClusterHealth {
                                 .formatted(id),
                         "'spg99 db list' shows its import as stalled, and 'spg99 db show' says what to do"))
                 .toList();
+    }
+
+    /** @param builds the PostgreSQL builds that the databases run on */
+    public void onUsedBuilds(Set<String> builds) {
+        usedBuilds = Set.copyOf(builds);
+    }
+
+    Set<String> usedBuilds() {
+        return usedBuilds;
+    }
+
+    /** Until {@link #onStarted}, the node may not have started its own roles or found the others, so it misses none. */
+    public void onStarting(Instant now) {
+        startingUntil = now.plus(START_LIMIT);
+    }
+
+    public void onStarted() {
+        startingUntil = Instant.MIN;
+    }
+
+    boolean isStarting(Instant now) {
+        return now.isBefore(startingUntil);
     }
 
     List<Fault> importFaults() {

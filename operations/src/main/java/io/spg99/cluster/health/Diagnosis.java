@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +87,7 @@ final class Diagnosis {
     List<Fault> faults() {
         List<Fault> faults = new ArrayList<>();
         view.nodes().forEach(node -> memberFault(node).ifPresent(faults::add));
+        view.nodes().forEach(node -> drainFault(node).ifPresent(faults::add));
         reports.forEach(received -> silence(received).ifPresent(faults::add));
         reports.forEach(received -> faults.addAll(received.report().faults()));
         view.stores().forEach(store -> storeFault(store).ifPresent(faults::add));
@@ -108,6 +110,29 @@ final class Diagnosis {
                 "",
                 "node %s is %s".formatted(node.name(), node.state()),
                 "%s; if it is gone for good, run 'spg99 nodes remove %s'".formatted(START_IT, node.name())));
+    }
+
+    private static Optional<Fault> drainFault(ClusterNode node) {
+        return Optional.ofNullable(node.drainObstacle())
+                .map(obstacle -> new Fault(
+                        Kind.DRAIN,
+                        node.name(),
+                        "",
+                        "the drain of %s cannot finish, because %s".formatted(node.name(), obstacle),
+                        "remove that cause, or run 'spg99 nodes undrain %s'".formatted(node.name())));
+    }
+
+    /** Returns a fault for each of these builds on each node that lacks it. A drained node needs builds only for its Pageserver. */
+    List<Fault> missingBuilds(Set<String> used) {
+        Set<String> drained = view.nodes().stream()
+                .filter(node -> node.drained() && !node.roles().contains("pageserver"))
+                .map(ClusterNode::name)
+                .collect(Collectors.toSet());
+        return fresh().filter(report -> !report.builds().isEmpty() && !drained.contains(report.name()))
+                .flatMap(report -> used.stream()
+                        .filter(build -> !report.builds().contains(build))
+                        .map(build -> NodeFaults.missingBuild(report.name(), build)))
+                .toList();
     }
 
     private Optional<Fault> silence(Received received) {

@@ -95,6 +95,10 @@ public final class HealthCollector {
         reports.keySet().retainAll(view.members());
         Diagnosis diagnosis = new Diagnosis(view, List.copyOf(reports.values()), state.homes(), ports.lagLimit(), now);
         List<Fault> faults = new ArrayList<>(diagnosis.faults());
+        if (ports.result().isStarting(now)) {
+            faults.removeIf(ProblemHistory::isTransient);
+        }
+        faults.addAll(diagnosis.missingBuilds(ports.result().usedBuilds()));
         faults.addAll(ports.result().damage().faults());
         faults.addAll(ports.result().importFaults());
         ClusterFigures figures = diagnosis.figures();

@@ -82,14 +82,17 @@ record NodeFaults(String node, HealthSettings settings) {
                 "check its disk, and search the node's log for 'will be reopened later'");
     }
 
+    static Fault missingBuild(String node, String build) {
+        return new Fault(
+                Kind.POSTGRES_BUILD,
+                node,
+                build,
+                "%s lacks the PostgreSQL build %s, which a database needs".formatted(node, build),
+                "run 'spg99 postgres add' there; 'spg99 postgres list' shows the builds that it has");
+    }
+
     List<Fault> of(PostgresBuilds builds) {
-        Stream<Fault> missing = builds.missing().stream()
-                .map(build -> new Fault(
-                        Kind.POSTGRES_BUILD,
-                        node,
-                        build,
-                        "%s lacks the PostgreSQL build %s, which a database needs".formatted(node, build),
-                        "run 'spg99 postgres add' there; 'spg99 postgres list' shows the builds that it has"));
+        Stream<Fault> missing = builds.missing().stream().map(build -> missingBuild(node, build));
         Stream<Fault> unusable = builds.unusable().keySet().stream()
                 .map(path -> quoted(String.valueOf(path.getFileName())))
                 .map(

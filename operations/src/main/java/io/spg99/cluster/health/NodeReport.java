@@ -3,6 +3,8 @@ package io.spg99.cluster.health;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 
 /**
  * The result of one {@link SelfCheck}. Nodes of different versions exchange it, so fields can only be added.
@@ -10,6 +12,7 @@ import java.util.Map;
  * @param member      Pekko's UID of the node, which changes at each start
  * @param safekeepers the names of the Safekeepers that run on the node, such as {@code sk1} or {@code g2-sk1}
  * @param faults      what is wrong by the node's own thresholds
+ * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
  */
 public record NodeReport(
         String name,
@@ -21,7 +24,27 @@ public record NodeReport(
         List<CertificateFigures> certificates,
         List<String> safekeepers,
         Lag lag,
-        List<Fault> faults) {
+        List<Fault> faults,
+        Set<String> builds) {
+
+    public NodeReport {
+        builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+    }
+
+    /** A report without builds. */
+    public NodeReport(
+            String name,
+            long member,
+            Load load,
+            int databases,
+            Storage objectStorage,
+            List<Disk> disks,
+            List<CertificateFigures> certificates,
+            List<String> safekeepers,
+            Lag lag,
+            List<Fault> faults) {
+        this(name, member, load, databases, objectStorage, disks, certificates, safekeepers, lag, faults, Set.of());
+    }
 
     /** Stands in for the result of a check that has not ended. It has no CPUs, which no measured report can have. */
     static NodeReport unmeasured(String name, long member, Fault fault) {

@@ -20,7 +20,7 @@ public final class ProblemHistory {
     public static final ProblemHistory EMPTY = new ProblemHistory(Map.of());
 
     /** Faults of these kinds appear for a moment whenever a node starts, pauses or creates a database. */
-    private static final Set<Kind> TRANSIENT = Set.of(Kind.MEMBER, Kind.SAFEKEEPER, Kind.PAGESERVER);
+    private static final Set<Kind> TRANSIENT = Set.of(Kind.MEMBER, Kind.SAFEKEEPER, Kind.PAGESERVER, Kind.DRAIN);
 
     /** How long such a fault must last to be a problem. */
     static final Duration GRACE = Duration.ofSeconds(4);
@@ -51,6 +51,10 @@ public final class ProblemHistory {
                             !TRANSIENT.contains(fault.kind()) || !now.isBefore(since.plus(GRACE))));
         }
         return new ProblemHistory(next);
+    }
+
+    static boolean isTransient(Fault fault) {
+        return TRANSIENT.contains(fault.kind());
     }
 
     /** Sorted by kind and node. */

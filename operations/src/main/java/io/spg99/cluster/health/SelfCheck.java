@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -151,7 +152,8 @@ public final class SelfCheck implements AutoCloseable {
                 certificates,
                 node.safekeepers(),
                 gauges.lag(),
-                List.copyOf(faults));
+                List.copyOf(faults),
+                node.builds().get().map(PostgresBuilds::names).orElse(Set.of()));
         gauges.show(report);
         return new Result(report, fitness.judge(disks, storage, now));
     }

@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -120,11 +121,16 @@ public final class PostgresBuilds implements AutoCloseable {
 
     /** Returns the added build that new databases get, or empty if they get the standard one. Blocks. */
     public Optional<String> forNewDatabases() {
+        return forNewDatabases(build -> true);
+    }
+
+    /** The same among the builds that {@code allowed} accepts. */
+    public Optional<String> forNewDatabases(Predicate<String> allowed) {
         if (standard.isInstalled()) {
             return Optional.empty();
         }
         refresh();
-        return added.keySet().stream().findFirst();
+        return added.keySet().stream().filter(allowed).findFirst();
     }
 
     /**

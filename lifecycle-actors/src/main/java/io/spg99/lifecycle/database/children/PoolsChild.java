@@ -85,6 +85,16 @@ public final class PoolsChild {
         tell(new PoolsCommand.WriterComing(generation, location(compute)));
     }
 
+    /**
+     * Lets Gateways connect to the starting writer, unless it still needs its first configuration. Such a server may lack
+     * the owner role or the database's name, and would refuse each login with a FATAL in the log.
+     */
+    public void announceWriter(Existing database, WriterAddress writer) {
+        if (database.configured() > 0) {
+            announce(database.generation(), writer);
+        }
+    }
+
     /** Lets Gateways use the writer of the current generation. */
     public void admitWriter(Existing database, WriterAddress writer) {
         admit(database, database.generation(), database.runningProfile(), writer);
@@ -209,7 +219,7 @@ public final class PoolsChild {
                 if (starting.open()) {
                     admitWriter(database, starting.address());
                 } else {
-                    announce(database.generation(), starting.address());
+                    announceWriter(database, starting.address());
                 }
             });
         }

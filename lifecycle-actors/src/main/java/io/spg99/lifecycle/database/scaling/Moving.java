@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
+import java.util.OptionalInt;
 
 /** Answers a node that wants to move a database away, and starts the handoff that the move needs. */
 public final class Moving {
@@ -48,12 +49,25 @@ public final class Moving {
             case GENERATION -> computes.isWriter(move.generation());
         };
         if (movesWriter && database.lifecycle() == Lifecycle.READY) {
+            if (!hasOpenNode(database, move)) {
+                move.replyTo().tell(new Movable(actor.id(), move.generation(), true));
+                return;
+            }
             request.renew(move, database.generation());
             actor.tellSelf(Proceed.INSTANCE);
         }
         if (isMovable(database, move)) {
             move.replyTo().tell(new Movable(actor.id(), move.generation()));
         }
+    }
+
+    /** Without such a node, the candidate would run on a drained one, and its clients would pause for nothing. */
+    private boolean hasOpenNode(Existing database, Move move) {
+        OptionalInt leaves =
+                move.kind() == MoveKind.GENERATION ? OptionalInt.of(move.generation()) : OptionalInt.empty();
+        return actor.services()
+                .relocation()
+                .hasOpenNode(actor.id(), database.made().image(), leaves);
     }
 
     private boolean isMovable(Existing database, Move move) {

@@ -55,6 +55,9 @@ public final class CatalogProjection {
     /** The measures of a running database are to be persisted once the catalog has answered. */
     private boolean measuresDue;
 
+    /** The {@link DatabaseStatus#trouble} of the last view that was written. */
+    private Optional<String> trouble = Optional.empty();
+
     public CatalogProjection(
             DatabaseContext actor,
             ClientDemand demand,
@@ -107,6 +110,13 @@ public final class CatalogProjection {
         }
     }
 
+    /** Writes the view again if the catalog's copy has an error whose cause has ended. No event records such an end. */
+    public void removeEndedTrouble(Existing database) {
+        if (trouble.isPresent() && !trouble.equals(status.trouble(database))) {
+            project(database);
+        }
+    }
+
     /** Writes the current view, now or after the write that is in progress. */
     public void project(Existing database) {
         if (writing) {
@@ -116,6 +126,7 @@ public final class CatalogProjection {
         writing = true;
         writeAgain = false;
         report = operations.report(database);
+        trouble = status.trouble(database);
         CompletionStage<Done> written = Outcome.attempt(
                 () -> actor.services().catalog().project(status.view(database), status.sequenceNumber(), report));
         actor.context().pipeToSelf(written, (done, failure) -> new Projected(Outcome.of(done, failure)));

@@ -125,16 +125,22 @@ public final class DatabaseStatus {
                 demand.lastUsed(),
                 connections + demand.readSessions(),
                 demand.isWakeDeferred(),
-                quorum.whyCommitsWait()
-                        .or(requests::lastFailure)
-                        .or(() -> restoreTrouble)
-                        .or(replicas::trouble),
+                trouble(database),
                 autoscaling.lastDecision());
         String worker = actor.services()
                 .relocation()
                 .nodeOf(actor.id(), database.generation())
                 .orElse(actor.services().workerId());
         return live.view(database, worker, actor.services().enforced(), history(database), readers(database));
+    }
+
+    /** Returns what delays the database at present. A database without a writer has no commits that could wait. */
+    Optional<String> trouble(Existing database) {
+        return quorum.whyCommitsWait()
+                .filter(reason -> !database.isAsleep())
+                .or(requests::lastFailure)
+                .or(() -> restoreTrouble)
+                .or(replicas::trouble);
     }
 
     private ReadersView readers(Existing database) {

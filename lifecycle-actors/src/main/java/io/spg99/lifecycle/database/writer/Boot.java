@@ -48,7 +48,7 @@ import java.util.function.Consumer;
  * Preparing       the quorum cannot be reached       the same number again after a while, as long as a client waits
  * Preparing       Prepared                           the attempt is Starting
  * Starting        InLine                             its deadline starts again
- * Starting        Accepting                          pools: WriterComing; a moment later quorum: Follow
+ * Starting        Accepting                          pools: WriterComing, if configured before; soon quorum: Follow
  * Starting        Configured                         pools: WriterReady
  * Starting        both, and Safekeepers follow       GenerationReady
  * any but None    it takes too long, or goes wrong   compute killed
@@ -402,7 +402,7 @@ public final class Boot {
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
-        pools.announce(database.generation(), accepting.writer());
+        pools.announceWriter(database, accepting.writer());
         // Without pools there is no client to let in first. Clients whose writer was lost are waiting to commit.
         if (pools.exists() && !demand.isInterrupted()) {
             // The first commit waits for this timer, so it must not be late.

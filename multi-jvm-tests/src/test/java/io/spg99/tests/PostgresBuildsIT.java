@@ -312,8 +312,22 @@ class PostgresBuildsIT {
         create("{\"name\":\"last\",\"locale\":\"en-US\"}");
         recovery.awaitCheck("demo/last");
         recovery.destroy(dev);
-        recovery.recover("--yes", "--force");
-        dev = DevProcess.start(data, environment);
+        Path entry = new BuildDirectories(List.of(builds)).entries().getFirst().path();
+        Path hidden = Files.move(entry, builds.resolve(".hidden"));
+        try {
+            String report = recovery.recover("--yes", "--force");
+            dev = DevProcess.start(data, environment);
+
+            assertTrue(report.matches("(?s).*demo/preview [^\\n]* WAITS: [^\\n]*build " + added + ".*"), report);
+            awaitProblem(true);
+            assertContains(
+                    assertThrows(SQLException.class, () -> sql("preview", "SELECT 1"))
+                            .toString(),
+                    "build " + added + " is not installed");
+        } finally {
+            Files.move(hidden, entry);
+        }
+        awaitReplaced("preview");
 
         assertHasVectors("search", "preview");
         for (String database : List.of("search", "preview", "last")) {

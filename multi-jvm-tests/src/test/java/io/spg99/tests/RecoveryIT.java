@@ -104,7 +104,7 @@ class RecoveryIT {
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
             key = create(dev, "/v2/keys", "{\"name\":\"deploy\"}");
             create(dev, DATABASES, "{\"name\":\"unused\",\"locale\":\"de\",\"sql_managed\":true}");
-            create(dev, DATABASES, "{\"name\":\"asleep\"}");
+            create(dev, DATABASES, "{\"name\":\"asleep\",\"logical_replication\":true}");
             sql(dev, "asleep", "CREATE TABLE t AS SELECT 7 AS x; CREATE ROLE clerk LOGIN PASSWORD 'pencil'");
             BucketRecovery.branch(dev, "asleep", "preview");
             branch = dev.api().get(DATABASES + "/preview/credentials").body();
@@ -112,6 +112,7 @@ class RecoveryIT {
             dev.api().post(DATABASES + "/asleep/restore-points", "{\"name\":\"full\"}");
             beforeDelete = Instant.now();
             sql(dev, "asleep", "DELETE FROM t");
+            sql(dev, "asleep", "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
             dev.api().stop("demo", "asleep");
             dev.api().stop("demo", "preview");
             ledger = new Ledger(dev.jdbcUrl(), dev.user(), password).thinking(Duration.ofMillis(25));
@@ -140,6 +141,7 @@ class RecoveryIT {
 
         List.of("app", "asleep", "preview").forEach(database -> assertRecoverable(report, database));
         assertFalse(report.contains("does not know"), report);
+        assertTrue(report.contains("demo/asleep: The replication slot feed is dropped"), report);
         try (DevProcess dev = DevProcess.start(data)) {
             assertEquals(password, dev.password());
             assertEquals(authority, Files.readString(Path.of(dev.get("gateway_ca"))));

@@ -154,7 +154,12 @@ final class ComputeRole {
     }
 
     private HistoryServices history(int recovery) {
-        return new HistoryServices(histories, recovery, gate::whyNoSeals, lags);
+        return new HistoryServices(
+                histories,
+                recovery,
+                gate::whyNoSeals,
+                lags,
+                group -> discovery.reportingGroups().contains(group));
     }
 
     private DatabaseServices startServices() {

@@ -417,7 +417,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 maintenance,
                 meter);
         failover = new Failover(actor, computes, pools, demand, handoff, boot, stopping);
-        creation = new Creation(actor, requests, quorum, status, stopping, demand);
+        creation = new Creation(actor, requests, quorum, pools, status, stopping, demand);
         Archiving archiving = new Archiving(actor, quorum, storage, boot, projection);
         TimelineDisposal disposal = new TimelineDisposal(actor);
         removal = new Removal(

@@ -1,7 +1,9 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.storage.history.TimelineHistories;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -10,9 +12,20 @@ import java.util.function.Supplier;
  * @param recovery how often the platform was recovered from its bucket
  * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
  * @param lags shows how far snapshots and the archive are behind
+ * @param isRunning tells whether this node has heard from a Safekeeper of a group lately
  */
 public record HistoryServices(
-        TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals, StorageLags lags) {
+        TimelineHistories timelines,
+        int recovery,
+        Supplier<Optional<String>> whyNoSeals,
+        StorageLags lags,
+        Predicate<SafekeeperGroup> isRunning) {
+
+    /** Takes every group for running. */
+    public HistoryServices(
+            TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals, StorageLags lags) {
+        this(timelines, recovery, whyNoSeals, lags, group -> true);
+    }
 
     /** Without metrics. */
     public HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {

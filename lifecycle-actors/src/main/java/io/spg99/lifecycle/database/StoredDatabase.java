@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * @param knownEnd object storage should have the WAL at least up to here
  * @param contents what object storage should have of each timeline that has a base, the current one first
  * @param pending those that an unfinished creation or restore reads or writes, and those of failed restores
+ * @param replication its slots and subscriptions, as its last writer has reported them
  */
 public record StoredDatabase(
         Optional<Base> base,
@@ -28,7 +30,18 @@ public record StoredDatabase(
         Lsn knownEnd,
         boolean deleting,
         List<StoredTimeline> contents,
-        List<TimelineId> pending) {
+        List<TimelineId> pending,
+        List<Fact> replication) {
+
+    public StoredDatabase(
+            Optional<Base> base,
+            List<TimelineId> timelines,
+            Lsn knownEnd,
+            boolean deleting,
+            List<StoredTimeline> contents,
+            List<TimelineId> pending) {
+        this(base, timelines, knownEnd, deleting, contents, pending, List.of());
+    }
 
     public StoredDatabase(Optional<Base> base, List<TimelineId> timelines, Lsn knownEnd, boolean deleting) {
         this(base, timelines, knownEnd, deleting, List.of(), List.of());
@@ -38,6 +51,7 @@ public record StoredDatabase(
         timelines = List.copyOf(timelines);
         contents = List.copyOf(contents);
         pending = List.copyOf(pending);
+        replication = List.copyOf(replication);
     }
 
     /**
@@ -99,7 +113,13 @@ public record StoredDatabase(
                 knownEnd,
                 database.lifecycle() == Lifecycle.DELETING,
                 Stream.concat(contents, points).toList(),
-                pending(database));
+                pending(database),
+                Fact.ofReplication(
+                                known.slots().orElse(List.of()).stream()
+                                        .map(slot -> slot.name())
+                                        .toList(),
+                                List.of())
+                        .toList());
     }
 
     private static List<TimelineId> pending(Existing database) {

@@ -55,6 +55,9 @@ public sealed interface Fact {
     /** The database is not in the group that the request wants it to leave. */
     record OtherGroup(SafekeeperGroup group) implements Fact {}
 
+    /** The database stays in this further group, which a platform that was recovered from its bucket does not have yet. */
+    record NeedsGroup(SafekeeperGroup group) implements Fact {}
+
     record BucketAway(String reason) implements Fact {}
 
     record Slot(String name) implements Fact {}

@@ -90,6 +90,13 @@ public final class Preflight {
                         is(MOVE, RECOVERY),
                         Kind.CONFLICT,
                         "the database has moved to Safekeeper group " + other.group() + " meanwhile");
+            case Fact.NeedsGroup needed ->
+                when(
+                        is(RECOVERY),
+                        Kind.UNAVAILABLE,
+                        ("it needs Safekeeper group %1$s: add that group with empty disks, or run"
+                                        + " 'spg99 groups recover %1$s'")
+                                .formatted(needed.group()));
             case Fact.BucketAway away -> when(!is(RECOVERY), Kind.UNAVAILABLE, away.reason());
             case Fact.Slot slot ->
                 when(is(MOVE), Kind.CONFLICT, SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));

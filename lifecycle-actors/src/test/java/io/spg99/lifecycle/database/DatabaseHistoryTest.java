@@ -103,6 +103,25 @@ class DatabaseHistoryTest {
                 new GenerationReady(2, Samples.WRITER, 1, Optional.empty(), at));
     }
 
+    @Test
+    void givenARecoveredPlatformWithoutTheDatabasesGroup_thenClientsLearnThatUntilTheGroupIsThere() {
+        Instant at = new MutableClock().instant();
+        TimelineId timeline = Samples.TIMELINE.in(new SafekeeperGroup(2));
+        World world = World.after(
+                KIT,
+                new HistoryServices(histories, 1, Optional::empty, StorageLags.unbound(), SafekeeperGroup::isFirst),
+                new DatabaseCreated(Samples.spec("db1").withTimeline(timeline.value()), at),
+                BaseMade.of(new Base("image", Samples.BASE), at),
+                new TimelineCreated(at));
+        seal();
+
+        String told = world.expectPools(PoolsCommand.Refuse.class).answer().message();
+        assertTrue(told.endsWith("Safekeeper group 2 is not running"), told);
+
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        world.expectPools(PoolsCommand.Admit.class);
+    }
+
     private static void promise(World world, int generation) {
         QuorumCommand.Prepare prepare = world.expectQuorum(QuorumCommand.Prepare.class);
         assertEquals(generation, prepare.generation());

@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -209,7 +210,8 @@ public final class Recovery {
                         survey,
                         survey.databases().stream()
                                 .map(entry -> assessments.get(entry.owner().databaseId()))
-                                .toList());
+                                .toList(),
+                        outlooks(survey, workspace));
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
                     checkKeys(survey.keys(), survey.unreadable());
@@ -219,6 +221,15 @@ public final class Recovery {
                 LockSupport.parkNanos(ROUND_PAUSE.toNanos());
             }
         }
+    }
+
+    private static Map<String, Outlook> outlooks(Survey survey, Workspace workspace) {
+        Set<String> builds = workspace.buildNames();
+        Map<String, Outlook> outlooks = new HashMap<>();
+        for (CatalogReader.Entry entry : survey.databases()) {
+            entry.stored().ifPresent(stored -> outlooks.put(entry.owner().databaseId(), Outlook.of(stored, builds)));
+        }
+        return outlooks;
     }
 
     /** @param unreadable how many of the catalog's secrets the key file cannot decrypt */
@@ -289,6 +300,10 @@ public final class Recovery {
         if (site.node().isPresent()) {
             say.accept("Then add each other machine with an empty data directory: 'spg99 token create' here, and");
             say.accept("'spg99 join' and 'spg99 node' there. Databases answer once two Safekeepers run.");
+        }
+        if (report.waiting() > 0) {
+            say.accept("The databases marked WAITS (%d) refuse clients until you have done what their lines say."
+                    .formatted(report.waiting()));
         }
     }
 }

@@ -12,12 +12,17 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** What a recovery brings back: the catalog, and each of its databases. */
-record Report(Survey survey, List<Assessment> databases) {
+/**
+ * What a recovery brings back: the catalog, and each of its databases.
+ *
+ * @param outlooks by the ID of the database
+ */
+record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> outlooks) {
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
@@ -36,6 +41,18 @@ record Report(Survey survey, List<Assessment> databases) {
         return databases.stream().filter(it -> it.verdict() == verdict).count();
     }
 
+    /** Returns how many databases come back, but cannot start before the operator has added something. */
+    long waiting() {
+        return databases.stream()
+                .filter(it ->
+                        it.verdict() != Verdict.LOST && !outlook(it).needs().isEmpty())
+                .count();
+    }
+
+    private Outlook outlook(Assessment assessment) {
+        return outlooks.getOrDefault(assessment.owner().databaseId(), Outlook.CLEAR);
+    }
+
     boolean hasProblem() {
         return all().anyMatch(Assessment::isProblem);
     }
@@ -52,10 +69,25 @@ record Report(Survey survey, List<Assessment> databases) {
         say.accept(row(columns, CATALOG, survey.catalog()));
         databases.forEach(assessment -> say.accept(row(columns, assessment.name(), assessment)));
         say.accept("");
+        printLosses(say);
         printUnknownTimelines(bucket, say);
     }
 
-    private static String row(String columns, String name, Assessment assessment) {
+    private void printLosses(Consumer<String> say) {
+        List<String> losses = databases.stream()
+                .flatMap(database -> outlook(database).losses().stream()
+                        .map(loss -> "  %s: %s".formatted(database.name(), loss.message())))
+                .toList();
+        if (!losses.isEmpty()) {
+            say.accept("A recovery has these effects on logical replication:");
+            losses.forEach(say);
+            say.accept("");
+        }
+    }
+
+    private String row(String columns, String name, Assessment assessment) {
+        List<String> needs = outlook(assessment).needs();
+        String waits = "WAITS: " + String.join("; also, ", needs);
         return columns.formatted(
                 name,
                 assessment
@@ -65,12 +97,13 @@ record Report(Survey survey, List<Assessment> databases) {
                         .orElse("-"),
                 assessment.reach().map(reach -> reach.end().toString()).orElse("-"),
                 switch (assessment.verdict()) {
-                    case RECOVERABLE -> "ok";
-                    case UNFINISHED -> assessment.note();
-                    case DAMAGED -> "DAMAGED: " + assessment.note();
-                    case INCOMPLETE -> "INCOMPLETE: " + assessment.note();
-                    case LOST -> "FAILED: " + assessment.note();
-                });
+                            case RECOVERABLE -> needs.isEmpty() ? "ok" : waits;
+                            case UNFINISHED -> assessment.note();
+                            case DAMAGED -> "DAMAGED: " + assessment.note();
+                            case INCOMPLETE -> "INCOMPLETE: " + assessment.note();
+                            case LOST -> "FAILED: " + assessment.note();
+                        }
+                        + (needs.isEmpty() || assessment.verdict() == Verdict.RECOVERABLE ? "" : "; " + waits));
     }
 
     private void printUnknownTimelines(ObjectStore bucket, Consumer<String> say) throws IOException {

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ final class Workspace implements AutoCloseable {
 
     private final Path root;
     private final OsUser user;
+    private final PostgresBuilds builds;
     private final PostgresBinaries binaries;
     private final Optional<ReadThroughLibrary> library;
     private final PageserverSettings settings;
@@ -51,7 +53,7 @@ final class Workspace implements AutoCloseable {
         this.root = root;
         this.user = user;
         this.bucket = bucket;
-        PostgresBuilds builds = site.builds(root.resolve("binaries"), user);
+        this.builds = site.builds(root.resolve("binaries"), user);
         this.binaries = builds.standard();
         this.library = ReadThroughLibrary.install(binaries.home().resolveSibling("native"));
         this.settings = PageserverSettings.defaults()
@@ -132,6 +134,12 @@ final class Workspace implements AutoCloseable {
             throw new FileNotFoundException("the base image is missing: object=" + key);
         }
         images.files(image);
+    }
+
+    /** Returns the names of this machine's PostgreSQL builds. */
+    Set<String> buildNames() {
+        builds.refresh();
+        return builds.names();
     }
 
     BaseImages images() {

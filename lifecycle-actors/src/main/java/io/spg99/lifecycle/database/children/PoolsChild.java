@@ -20,6 +20,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.SafekeeperGroup;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -161,6 +162,32 @@ public final class PoolsChild {
                 "58000",
                 "database \"" + database.spec().name() + "\" cannot be recovered from object storage",
                 "The database's last_error, which 'spg99 db show' prints, has the cause.")));
+    }
+
+    /** Like {@link #refuseUnrecoverable}, if a missing build is why the seal of a recovery has failed. */
+    public void refuseIfBuildIsMissing(Existing database, String failure) {
+        String missing =
+                MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
+        if (failure.contains(missing)) {
+            refuseUntilRepaired(database, missing, "run 'spg99 postgres add'");
+        }
+    }
+
+    /** Refuses all clients of a recovered database until the pools are told to admit them again. */
+    public void refuseWithoutGroup(Existing database) {
+        SafekeeperGroup group = database.spec().timeline().group();
+        refuseUntilRepaired(
+                database,
+                "Safekeeper group " + group + " is not running",
+                "start that group, or run 'spg99 groups recover " + group + "'");
+    }
+
+    private void refuseUntilRepaired(Existing database, String cause, String repair) {
+        spawnIfAbsent(database);
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "58000",
+                "database \"" + database.spec().name() + "\" cannot be started, because " + cause,
+                "The operator must " + repair + ".")));
     }
 
     public void refuseDuringDeletion() {

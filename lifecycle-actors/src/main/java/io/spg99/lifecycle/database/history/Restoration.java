@@ -395,6 +395,9 @@ public final class Restoration {
         if (refused) {
             pools.refuseUnrecoverable(database);
         }
+        if (recovery) {
+            pools.refuseIfBuildIsMissing(database, reason);
+        }
         Duration pause =
                 refused ? actor.timings().errorPause() : actor.timings().backOff(failures);
         return Step.act(() -> actor.timers().start(Timer.RESTORE_PAUSE, pause));

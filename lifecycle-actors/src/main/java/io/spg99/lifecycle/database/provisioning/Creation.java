@@ -1,8 +1,10 @@
 package io.spg99.lifecycle.database.provisioning;
 
+import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
@@ -11,6 +13,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.BaseMade;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineCreated;
 import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
@@ -47,6 +50,7 @@ public final class Creation {
     private final DatabaseContext actor;
     private final RetryingRequests requests;
     private final QuorumChild quorum;
+    private final PoolsChild pools;
     private final DatabaseStatus status;
     private final Stopping stopping;
     private final ClientDemand demand;
@@ -58,12 +62,14 @@ public final class Creation {
             DatabaseContext actor,
             RetryingRequests requests,
             QuorumChild quorum,
+            PoolsChild pools,
             DatabaseStatus status,
             Stopping stopping,
             ClientDemand demand) {
         this.actor = actor;
         this.requests = requests;
         this.quorum = quorum;
+        this.pools = pools;
         this.status = status;
         this.stopping = stopping;
         this.demand = demand;
@@ -111,6 +117,9 @@ public final class Creation {
         if (database.base().isPresent() && hasOtherLogins(database)) {
             requests.ask(() -> Seals.publishLogins(actor, database).thenApply(done -> new LoginsPublished()));
         } else if (database.base().isPresent()) {
+            if (isRecoveredIntoFurtherGroup(database) && !mayHaveQuorum(database)) {
+                pools.refuseWithoutGroup(database);
+            }
             quorum.create(database.made());
         } else if (from.isPresent()) {
             Optional<String> parent = Optional.of(from.get().source().databaseId());
@@ -118,6 +127,22 @@ public final class Creation {
         } else {
             requests.ask(() -> actor.services().timelines().make(timeline));
         }
+    }
+
+    /** Only an operator brings such a group back after a recovery, so clients should not wait for it. */
+    private static boolean isRecoveredIntoFurtherGroup(Existing database) {
+        List<Timelines.Former> former = database.timelines().former();
+        return !database.spec().timeline().group().isFirst()
+                && !former.isEmpty()
+                && former.getLast().replacement().kind() == Replacement.Kind.RECOVERY;
+    }
+
+    private boolean mayHaveQuorum(Existing database) {
+        return requests.lastFailure().isEmpty()
+                && actor.services()
+                        .historyServices()
+                        .isRunning()
+                        .test(database.spec().timeline().group());
     }
 
     /** @param abandon deletes a branch that can never be created, for the given reason */
@@ -201,6 +226,9 @@ public final class Creation {
 
     /** A writer sends all logins again. That repairs a seal that has not stored them, and a late write of old ones. */
     private void onCreated(Existing database) {
+        if (isRecoveredIntoFurtherGroup(database)) {
+            pools.tell(PoolsCommand.Admit.INSTANCE);
+        }
         if (hasOtherLogins(database)) {
             demand.deferWake();
         }

@@ -1,0 +1,47 @@
+package io.spg99.cluster.recovery;
+
+import io.spg99.compute.image.ImageKeys;
+import io.spg99.lifecycle.database.StoredDatabase;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Obstacle;
+import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What {@link Preflight} says about the recovery of one database, whatever the bucket has of it.
+ *
+ * @param needs what the operator must do before the database can start
+ */
+record Outlook(List<String> needs, List<Loss> losses) {
+
+    static final Outlook CLEAR = new Outlook(List.of(), List.of());
+
+    /** @param builds the PostgreSQL builds of this machine */
+    static Outlook of(StoredDatabase database, Set<String> builds) {
+        if (database.deleting() || database.base().isEmpty()) {
+            return CLEAR;
+        }
+        Base base = database.base().get();
+        List<Fact> facts = new ArrayList<>();
+        ImageKeys.buildOf(base.image())
+                .filter(build -> !builds.contains(build))
+                .ifPresent(build -> facts.add(new Fact.MissingBuild(build, "installation on this machine", builds)));
+        SafekeeperGroup group = base.timeline().timeline().group();
+        if (!group.isFirst()) {
+            facts.add(new Fact.NeedsGroup(group));
+        }
+        // A check names one obstacle, and the operator must remove them all.
+        List<String> needs = facts.stream()
+                .flatMap(fact -> Preflight.check(Action.RECOVERY, List.of(fact)).obstacle().stream())
+                .map(Obstacle::message)
+                .toList();
+        return new Outlook(
+                needs, Preflight.check(Action.RECOVERY, database.replication()).losses());
+    }
+}

@@ -241,6 +241,14 @@ final class DatabaseCommands {
                     + ", --postgres-build");
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
+        if (settings.has("logical_replication")
+                && !changed.get("logical_replication").isTrue()) {
+            changed.get("slots")
+                    .items()
+                    .forEach(slot -> call.caller()
+                            .say("The replication slot %s is dropped with its unread changes."
+                                    .formatted(slot.get("name").text())));
+        }
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
             sayLimits(call, call.database(), changed);
         }

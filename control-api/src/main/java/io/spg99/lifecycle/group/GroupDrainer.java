@@ -10,7 +10,6 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,8 +23,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.Behavior;
@@ -72,12 +69,8 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
     /** The clients of a lost group are waiting already. */
     private static final int RECOVERIES_AT_ONCE = 16;
 
-    /** The record of a move that has outlasted its request is read this often, and for at most this long. */
-    private static final Executor LOOK_AGAIN = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
-
-    private static final Duration MOVE_LIMIT = Duration.ofMinutes(30);
-
-    private final Catalog catalog;
+    private final OperationRows operations;
+    private final MoveOutcomes outcomes;
     private final GroupRows rows;
     private final GroupWatch watch;
     private final Placement placement;
@@ -113,7 +106,8 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
             InstantSource clock) {
         super(context);
         context.setLoggerName(GroupDrainer.class);
-        this.catalog = catalog;
+        this.operations = catalog.operations();
+        this.outcomes = new MoveOutcomes(catalog);
         this.rows = catalog.groups();
         this.watch = watch;
         this.placement = new Placement(rows, watch);
@@ -178,7 +172,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
         if (result.wasEmpty()) {
             // If this write fails, the next reader of the record corrects it.
             if (empty.add(task.group())) {
-                catalog.operations().groupIsEmpty(task.group());
+                operations.groupIsEmpty(task.group());
             }
         } else {
             empty.remove(task.group());
@@ -224,7 +218,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
         return placement
                 .forMove()
                 .thenCompose(to -> mover.move(database.databaseId(), new GroupMove(task.group(), to, lost)))
-                .thenCompose(this::outcome)
+                .thenCompose(outcomes::await)
                 .handle((reply, failure) -> switch (reply) {
                     case null -> Optional.of(why(failure));
                     case DatabaseReply.Conflict conflict -> Optional.of(conflict.message());
@@ -232,38 +226,6 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
                     default -> Optional.<String>empty();
                 })
                 .thenApply(error -> error.map(reason -> database.tenant() + "/" + database.name() + ": " + reason));
-    }
-
-    /** A slow move is answered while it runs. The next databases must not move before it has ended. */
-    private CompletionStage<DatabaseReply> outcome(DatabaseReply reply) {
-        if (!(reply instanceof DatabaseReply.Accepted accepted)
-                || accepted.operation().isEmpty()) {
-            return CompletableFuture.completedStage(reply);
-        }
-        CompletableFuture<DatabaseReply> outcome = new CompletableFuture<>();
-        catalog.databases()
-                .project(accepted)
-                .whenComplete(
-                        (done, failure) -> watch(accepted.operation().get().id(), reply, outcome));
-        return outcome.completeOnTimeout(
-                new DatabaseReply.Unavailable("its move is still running"), MOVE_LIMIT.toMinutes(), TimeUnit.MINUTES);
-    }
-
-    private void watch(String operationId, DatabaseReply accepted, CompletableFuture<DatabaseReply> outcome) {
-        catalog.operations().find(operationId).whenComplete((row, failure) -> {
-            if (row == null) {
-                outcome.completeExceptionally(failure);
-            } else if (row.filter(found -> found.operation().state() == LongOperation.State.RUNNING)
-                    .isEmpty()) {
-                outcome.complete(row.map(OperationRows.Row::operation)
-                        .filter(move -> move.state() == LongOperation.State.FAILED)
-                        .<DatabaseReply>map(
-                                move -> new DatabaseReply.Conflict(move.error().orElse("the move has failed")))
-                        .orElse(accepted));
-            } else if (!outcome.isDone()) {
-                LOOK_AGAIN.execute(() -> watch(operationId, accepted, outcome));
-            }
-        });
     }
 
     /** A lost group that is empty becomes a drained one, so that it can be used again or removed. */

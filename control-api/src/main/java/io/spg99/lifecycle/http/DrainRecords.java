@@ -124,7 +124,7 @@ final class DrainRecords {
             return drain.ended(
                     State.SUCCEEDED, Optional.empty(), Collections.max(List.of(node.since(), drain.startedAt())));
         }
-        return left(drain, Objects.requireNonNullElse(node.databases(), 0), Optional.empty());
+        return left(drain, Objects.requireNonNullElse(node.databases(), 0), Optional.ofNullable(node.drainObstacle()));
     }
 
     private static LongOperation ofGroup(LongOperation drain, GroupView group) {

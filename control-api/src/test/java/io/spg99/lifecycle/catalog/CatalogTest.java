@@ -21,6 +21,7 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
@@ -146,6 +147,33 @@ class CatalogTest {
                         "public.o", 2, List.of(new TableRestore.LeftOut("grant", "a", "SELECT"))))));
         get(rows.write(app.databaseId(), begun));
         assertEquals(Optional.of(complete), get(rows.find(app.databaseId(), "r1", Duration.ZERO)));
+    }
+
+    @Test
+    void givenWorkThatAnEarlierReleaseHasStored_thenItIsShownAndItsLapsedClaimIsTakenOver() throws SQLException {
+        DatabaseSpec app = spec(get(catalog.tenants().create("demo")).tenant(), "app");
+        get(catalog.databases().add(app));
+        TableRestore begun = TableRestore.begun("r1", "orders", "app_table_1");
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            Queries.update(
+                    connection,
+                    "INSERT INTO catalog.table_restore VALUES ('r1', ?, ?::jsonb, now())",
+                    app.databaseId(),
+                    Json.MAPPER.valueToTree(begun).toString());
+            Queries.update(
+                    connection,
+                    "INSERT INTO catalog.integrity (database_id, due_at, requested, requested_at, claimed_until)"
+                            + " VALUES (?, 'infinity', 'REPAIR', 'epoch', 'epoch')",
+                    app.databaseId());
+        }
+
+        assertEquals(
+                Optional.of(begun), get(catalog.tableRestores().find(app.databaseId(), "r1", Duration.ofHours(1))));
+        assertEquals(
+                Optional.of("repair"),
+                get(catalog.integrity().claimRequested())
+                        .map(claim -> claim.mode().word()));
+        assertEquals(Optional.empty(), get(catalog.integrity().claimRequested()));
     }
 
     private DatabaseSpec spec(Tenant tenant, String name) {

@@ -1,15 +1,25 @@
 package io.spg99.lifecycle.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.lang.reflect.Proxy;
@@ -21,8 +31,11 @@ import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
@@ -99,6 +112,44 @@ class GroupCatalogTest {
             statement.execute("ALTER TABLE catalog.migration ADD CHECK (false) NOT VALID");
         }
         catalog.groups().use(SECOND).toCompletableFuture().join();
+    }
+
+    @Test
+    void aMoveThatFailsAfterItsAnswerIsReportedAsAFailure() {
+        Tenant tenant =
+                catalog.tenants().create("demo").toCompletableFuture().join().tenant();
+        DatabaseSpec app = new DatabaseSpec(
+                "a".repeat(32),
+                "app",
+                tenant.id(),
+                tenant.name(),
+                tenant.pgUser(),
+                Profile.L1,
+                "b".repeat(32),
+                new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION));
+        catalog.databases().add(app).toCompletableFuture().join();
+        DatabaseView view = DatabaseView.of(app, "stopped", Instant.now());
+        LongOperation move = LongOperation.of("m1", LongOperation.Kind.MOVE, app, Optional.of("2"), Instant.now());
+
+        CompletableFuture<DatabaseReply> outcome = new MoveOutcomes(catalog)
+                .await(new DatabaseReply.Accepted(view, 4, Optional.of(move)))
+                .toCompletableFuture();
+        Awaitility.await("the record")
+                .until(() -> catalog.operations()
+                        .find("m1")
+                        .toCompletableFuture()
+                        .join()
+                        .isPresent());
+        assertFalse(outcome.isDone());
+        catalog.databases()
+                .project(new DatabaseReply.Accepted(
+                        view,
+                        5,
+                        Optional.of(move.ended(LongOperation.State.FAILED, Optional.of("no bucket"), Instant.now()))));
+
+        assertEquals(
+                new DatabaseReply.Conflict("no bucket"),
+                outcome.orTimeout(1, TimeUnit.MINUTES).join());
     }
 
     @Test

@@ -27,22 +27,18 @@ import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
-import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
-import io.spg99.lifecycle.preflight.Preflight;
-import io.spg99.lifecycle.preflight.Verdict;
+import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -105,6 +101,7 @@ public final class Restoration {
     private final Archiving archiving;
     private final TimelineSwitch timelineSwitch;
     private final CatalogProjection projection;
+    private final RestoreChecks checks;
 
     private Stage stage = new Idle();
     private int failures;
@@ -134,6 +131,7 @@ public final class Restoration {
         this.archiving = archiving;
         this.timelineSwitch = timelineSwitch;
         this.projection = projection;
+        this.checks = new RestoreChecks(actor, storage);
     }
 
     /** Returns true while no writer may start on the current timeline. */
@@ -165,9 +163,9 @@ public final class Restoration {
 
     public Step.Go onRestore(Existing database, Database.Restore restore) {
         Copy asked = restore.from();
-        Optional<DatabaseReply> refusal = refusal(database, asked, StateFacts.forReplacing(database, actor.services()));
-        if (refusal.isPresent()) {
-            return actor.reply(restore.replyTo(), refusal.get());
+        Optional<Obstacle> obstacle = checks.ofRestore(database, asked);
+        if (obstacle.isPresent()) {
+            return actor.reply(restore.replyTo(), DatabaseReply.of(obstacle.get()));
         }
         Copy from = asked.build()
                 .map(build -> SealPlans.move(database, build))
@@ -182,40 +180,9 @@ public final class Restoration {
                     change.replyTo(),
                     running(database).isPresent() ? status.acceptedWithOperation(database) : status.accepted(database));
         }
-        boolean stranded = Moves.isStranded(database, move) && !TimelineFacts.needsRecovery(database, actor.services());
-        List<Fact> facts = new ArrayList<>(stranded ? List.of() : StateFacts.forReplacing(database, actor.services()));
-        if (!actor.histories().isReachable()) {
-            facts.add(Fact.Plain.NO_PAGESERVER);
-        }
-        // A database that is still being created has no timeline to describe, and the facts above refuse it.
-        Optional<Copy> from = database.base().map(base -> SealPlans.move(database, move));
-        Optional<DatabaseReply> refusal = from.isPresent()
-                ? refusal(database, from.get(), facts)
-                : Preflight.check(Action.MOVE, facts).obstacle().map(DatabaseReply::of);
-        return refusal.map(reply -> actor.reply(change.replyTo(), reply))
-                .orElseGet(() -> start(from.orElseThrow(), move.to(), change.replyTo()));
-    }
-
-    private Optional<DatabaseReply> refusal(Existing database, Copy asked, List<Fact> more) {
-        List<Fact> facts = Stream.concat(more.stream(), StateFacts.ofRequest(database, asked).stream())
-                .toList();
-        return check(database, Action.of(asked, database.spec().databaseId()), facts)
-                .obstacle()
-                .map(DatabaseReply::of);
-    }
-
-    /** Adds the database's slots and subscriptions to the facts. */
-    private Verdict check(Existing database, Action action, List<? extends Fact> facts) {
-        return Preflight.check(
-                action,
-                Stream.concat(facts.stream(), StateFacts.ofReplication(storage.known(database)).stream())
-                        .toList());
-    }
-
-    private Action action(Existing database) {
-        return running(database)
-                .map(from -> Action.of(from, database.spec().databaseId()))
-                .orElse(Action.RECOVERY);
+        return checks.ofMove(database, move)
+                .map(obstacle -> actor.reply(change.replyTo(), DatabaseReply.of(obstacle)))
+                .orElseGet(() -> start(SealPlans.move(database, move), move.to(), change.replyTo()));
     }
 
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
@@ -223,9 +190,9 @@ public final class Restoration {
         List<String> logins =
                 stage instanceof Switching switching ? switching.made().missingLogins() : List.of();
         status.operations()
-                .setLosses(check(
+                .setLosses(checks.check(
                                 database,
-                                action(database),
+                                running(database),
                                 logins.stream().map(Fact.MissingLogin::new).toList())
                         .losses());
     }
@@ -297,7 +264,7 @@ public final class Restoration {
         if (!(probed.outcome() instanceof Outcome.Ok<List<Fact>> facts)) {
             return onSealFailed(database, Outcome.why(probed.outcome()), false);
         }
-        return check(database, action(database), facts.value())
+        return checks.check(database, running(database), facts.value())
                 .obstacle()
                 .map(obstacle -> fail(database, obstacle.message()))
                 .orElseGet(() -> Step.act(() -> startQuiescing(database)));

@@ -1,0 +1,67 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.timeline.SealPlans;
+import io.spg99.lifecycle.database.timeline.StorageProgress;
+import io.spg99.lifecycle.database.timeline.TimelineFacts;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Obstacle;
+import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.lifecycle.preflight.Verdict;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Asks {@link Preflight} whether a {@link Restoration} may begin, and what it loses. */
+final class RestoreChecks {
+
+    private final DatabaseContext actor;
+    private final StorageProgress storage;
+
+    RestoreChecks(DatabaseContext actor, StorageProgress storage) {
+        this.actor = actor;
+        this.storage = storage;
+    }
+
+    Optional<Obstacle> ofRestore(Existing database, Copy asked) {
+        return ofRequest(database, asked, StateFacts.forReplacing(database, actor.services()));
+    }
+
+    Optional<Obstacle> ofMove(Existing database, GroupMove move) {
+        boolean stranded = Moves.isStranded(database, move) && !TimelineFacts.needsRecovery(database, actor.services());
+        List<Fact> facts = new ArrayList<>(stranded ? List.of() : StateFacts.forReplacing(database, actor.services()));
+        if (!actor.histories().isReachable()) {
+            facts.add(Fact.Plain.NO_PAGESERVER);
+        }
+        // A database without a base has no timeline to move yet, and the facts above refuse it.
+        return database.base().isPresent()
+                ? ofRequest(database, SealPlans.move(database, move), facts)
+                : Preflight.check(Action.MOVE, facts).obstacle();
+    }
+
+    private Optional<Obstacle> ofRequest(Existing database, Copy asked, List<Fact> facts) {
+        return check(
+                        database,
+                        Optional.of(asked),
+                        Stream.concat(facts.stream(), StateFacts.ofRequest(database, asked).stream())
+                                .toList())
+                .obstacle();
+    }
+
+    /**
+     * Adds the database's slots and subscriptions to the facts.
+     *
+     * @param from empty for the recovery of a platform
+     */
+    Verdict check(Existing database, Optional<Copy> from, List<? extends Fact> facts) {
+        return Preflight.check(
+                from.map(copy -> Action.of(copy, database.spec().databaseId())).orElse(Action.RECOVERY),
+                Stream.concat(facts.stream(), StateFacts.ofReplication(storage.known(database)).stream())
+                        .toList());
+    }
+}

@@ -3,7 +3,6 @@ package io.spg99.lifecycle.database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.Measures;
-import io.spg99.lifecycle.database.history.StateFacts;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Fact;
@@ -115,7 +114,12 @@ public record StoredDatabase(
                 database.lifecycle() == Lifecycle.DELETING,
                 Stream.concat(contents, points).toList(),
                 pending(database),
-                StateFacts.ofReplication(known));
+                Fact.ofReplication(
+                                known.slots().orElse(List.of()).stream()
+                                        .map(slot -> slot.name())
+                                        .toList(),
+                                known.subscriptions().orElse(List.of()))
+                        .toList());
     }
 
     private static List<TimelineId> pending(Existing database) {

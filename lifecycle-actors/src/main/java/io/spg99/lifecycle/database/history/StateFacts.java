@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Collects what a Database actor knows for {@link Preflight}. */
-public final class StateFacts {
+final class StateFacts {
 
     /** Each of them is in the actor's state. */
     private static final int MOST_FORMER_TIMELINES = 1000;
@@ -68,7 +68,7 @@ public final class StateFacts {
         return facts;
     }
 
-    public static List<Fact> ofReplication(Measures known) {
+    static List<Fact> ofReplication(Measures known) {
         return Fact.ofReplication(
                         known.slots().orElse(List.of()).stream()
                                 .map(SlotReport.Slot::name)

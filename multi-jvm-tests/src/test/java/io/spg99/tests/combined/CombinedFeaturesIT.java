@@ -1,0 +1,128 @@
+package io.spg99.tests.combined;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+
+/** Runs one {@link Scenario} for each seed, all on one platform. CONTRIBUTING.md explains the system properties. */
+@Slow
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CombinedFeaturesIT {
+
+    private static final String MINUTES = "spg99.combined.minutes";
+    private static final String STEPS = "spg99.combined.steps";
+
+    /** The fixed seeds begin with combinations that have failed before. */
+    private static final List<List<Step>> OPENINGS = List.of(
+            List.of(Step.MASK, Step.RESTORE_TABLE, Step.RESTORE), List.of(Step.CONSUME_SLOT, Step.CHANGE_BUILD));
+
+    private static final int FIXED_LENGTH = 15;
+    static final int LENGTH = 25;
+
+    /** Twice as many seeds as all pairs need. More would only repeat a step that always fails. */
+    static final int MOST_SEEDS = 2 * Step.values().length * Step.values().length / (LENGTH - 1);
+
+    private final StepChoice choice = new StepChoice();
+    private TwoGroups platform;
+    private LogRule log;
+
+    @BeforeAll
+    void start() throws IOException {
+        platform = new TwoGroups();
+        platform.start();
+        log = new LogRule(platform.logs());
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        System.out.println("[combined] " + choice.coverage());
+        if (platform != null) {
+            platform.close();
+        }
+    }
+
+    /** Each seed is a test of its own, so that the hang detector sees the progress of a long run. */
+    @TestFactory
+    Stream<DynamicTest> whenStepsAreCombined_thenEveryRuleHoldsAfterEachOfThem() {
+        long first = Seed.get();
+        if (System.getProperty(STEPS) != null) {
+            return Stream.of(test(
+                    first,
+                    Stream.of(System.getProperty(STEPS).split(","))
+                            .map(Step::valueOf)
+                            .toList(),
+                    0));
+        }
+        if (Long.getLong(MINUTES) != null) {
+            Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong(MINUTES)));
+            return Stream.iterate(first, seed -> Instant.now().isBefore(end), seed -> seed + 1)
+                    .map(seed -> test(seed, List.of(), LENGTH));
+        }
+        Stream<DynamicTest> fixed =
+                IntStream.range(0, OPENINGS.size()).mapToObj(n -> test(first + n, OPENINGS.get(n), FIXED_LENGTH));
+        return Rounds.all() ? Stream.concat(fixed, untilAllPairsAreCovered(first + OPENINGS.size())) : fixed;
+    }
+
+    private Stream<DynamicTest> untilAllPairsAreCovered(long first) {
+        return Stream.concat(
+                Stream.iterate(first, seed -> seed < first + MOST_SEEDS && !choice.hasCoveredAll(), seed -> seed + 1)
+                        .map(seed -> test(seed, List.of(), LENGTH)),
+                Stream.of(dynamicTest("all pairs", () -> assertTrue(choice.hasCoveredAll(), choice::coverage))));
+    }
+
+    private DynamicTest test(long seed, List<Step> opening, int length) {
+        return dynamicTest("seed " + seed, () -> run(seed, choice.plan(seed, opening, length)));
+    }
+
+    private void run(long seed, List<Step> plan) throws IOException {
+        List<Step> taken = new ArrayList<>();
+        List<String> warnings = new ArrayList<>();
+        try (Tenant tenant = new Tenant(platform.dev(), "seed_" + Long.toUnsignedString(seed))) {
+            Scenario scenario = new Scenario(tenant, seed);
+            for (Step step : plan) {
+                taken.add(step);
+                long begin = System.nanoTime();
+                String details = scenario.take(step);
+                System.out.printf(
+                        "[combined] seed %d, step %d, %d ms: %s %s%n",
+                        seed,
+                        taken.size(),
+                        Duration.ofNanos(System.nanoTime() - begin).toMillis(),
+                        step,
+                        details);
+                log.unexpected().forEach(line -> warnings.add("by step " + taken.size() + ": " + line));
+                if (taken.size() > 1) {
+                    choice.passed(taken.get(taken.size() - 2), step);
+                }
+            }
+            scenario.finish();
+        } catch (SQLException | RuntimeException | AssertionError e) {
+            throw new AssertionError(repetition(seed, taken) + "\n" + String.join("\n", log.unexpected()), e);
+        }
+        warnings.addAll(log.unexpected());
+        assertEquals("", String.join("\n", warnings), "The log has unexpected warnings. " + repetition(seed, taken));
+    }
+
+    private static String repetition(long seed, List<Step> steps) {
+        return "Repeat this with -Dspg99.seed=%d -D%s=%s"
+                .formatted(seed, STEPS, steps.stream().map(Step::name).collect(Collectors.joining(",")));
+    }
+}

@@ -1,0 +1,108 @@
+package io.spg99.tests.combined;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.tests.FirstColumn;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+
+/** The steps that stop, replace, add or limit a database's servers. */
+final class ServerSteps {
+
+    static final String STORAGE_LIMIT = "max_storage_bytes";
+
+    /** An empty database is larger. */
+    static final long TOO_FEW_BYTES = 1_000_000;
+
+    private static final String GENERATION = "SELECT generation FROM spg99.status";
+
+    private ServerSteps() {}
+
+    static String sleep(Scenario scenario, Model database) {
+        scenario.tenant.api().stop(scenario.tenant.name, database.name);
+        database.isAsleep = true;
+        return "stopped";
+    }
+
+    static String scale(Scenario scenario, Model database) {
+        database.size = database.size.equals("L1") ? "L2" : "L1";
+        Tenant.accepted(scenario.tenant.post(database, "scale", Map.of("profile", database.size)));
+        scenario.tenant.awaitView(
+                database,
+                view -> view.path("state").asText().equals("stopped")
+                        || view.path("current_profile").asText().equals(database.size));
+        return database.size;
+    }
+
+    /** Kills the server while a transaction has deleted all rows. */
+    static String killWriter(Scenario scenario, Model database) throws SQLException {
+        Tenant tenant = scenario.tenant;
+        long generation;
+        try (Connection victim = tenant.logInAsOwner(database.name, database.password)) {
+            generation = FirstColumn.number(victim, GENERATION);
+            victim.setAutoCommit(false);
+            Tenant.execute(victim, "DELETE FROM " + Contents.MAIN_TABLE);
+            assertTrue(ProcessHandle.of(FirstColumn.number(victim, "SELECT pg_backend_pid()"))
+                    .flatMap(ProcessHandle::parent)
+                    .orElseThrow()
+                    .destroyForcibly());
+        }
+        Tenant.await("the next writer")
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .until(() -> {
+                    try (Connection session = tenant.logInAsOwner(database.name, database.password)) {
+                        return FirstColumn.number(session, GENERATION) > generation;
+                    }
+                });
+        return "generation " + generation;
+    }
+
+    /** The rules read the replica after each step, for as long as the database has one. */
+    static String readReplica(Scenario scenario, Model database) throws SQLException {
+        if (database.replicas == 0) {
+            database.replicas = 1;
+        } else {
+            Rules.replicaGivesTheWritersAnswers(scenario.tenant, database);
+            database.replicas = scenario.random.nextInt(2);
+        }
+        scenario.tenant.set(database, "replicas", database.replicas);
+        return "replicas = " + database.replicas;
+    }
+
+    static String setLimit(Scenario scenario, Model database) {
+        Tenant tenant = scenario.tenant;
+        if (database.isFull) {
+            makeRoom(scenario, database);
+            return "room again";
+        }
+        if (scenario.random.nextInt(4) == 0) {
+            tenant.set(database, "max_wal_rate", "5MB/s");
+            return "a WAL rate";
+        }
+        tenant.set(database, STORAGE_LIMIT, TOO_FEW_BYTES);
+        database.isFull = true;
+        Tenant.await("the limit").until(() -> !hasRoom(tenant, database));
+        return "full";
+    }
+
+    static void makeRoom(Scenario scenario, Model database) {
+        if (database.isFull) {
+            scenario.tenant.set(database, STORAGE_LIMIT, "1GB");
+            database.isFull = false;
+            Tenant.await("room").until(() -> hasRoom(scenario.tenant, database));
+        }
+    }
+
+    static boolean hasRoom(Tenant tenant, Model database) throws SQLException {
+        try {
+            tenant.execute(database, "CREATE TABLE probe AS SELECT 1 AS id; DROP TABLE probe");
+            return true;
+        } catch (SQLException e) {
+            if (SqlSteps.DISK_FULL.equals(e.getSQLState())) {
+                return false;
+            }
+            throw e;
+        }
+    }
+}

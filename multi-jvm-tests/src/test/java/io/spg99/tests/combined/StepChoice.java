@@ -1,0 +1,68 @@
+package io.spg99.tests.combined;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+
+/** Chooses steps, and prefers the ordered pairs of consecutive steps that have passed least often. */
+final class StepChoice {
+
+    private static final int STEPS = Step.values().length;
+
+    private final int[][] passed = new int[STEPS][STEPS];
+
+    /** Returns the opening, followed by chosen steps up to the length. */
+    List<Step> plan(long seed, List<Step> opening, int length) {
+        Random random = new Random(seed);
+        int[][] planned = Stream.of(passed).map(int[]::clone).toArray(int[][]::new);
+        List<Step> plan = new ArrayList<>();
+        while (plan.size() < Math.max(length, opening.size())) {
+            List<Step> candidates = new ArrayList<>(List.of(Step.values()));
+            Collections.shuffle(candidates, random);
+            int[] after = plan.isEmpty() ? new int[STEPS] : planned[index(plan.getLast())];
+            // Among equals, a step that still lacks a successor comes first, so that the last pairs are found soon.
+            Step next = plan.size() < opening.size()
+                    ? opening.get(plan.size())
+                    : Collections.min(
+                            candidates,
+                            Comparator.<Step>comparingInt(step -> after[index(step)])
+                                    .thenComparingInt(step -> Arrays.stream(planned[index(step)])
+                                            .min()
+                                            .orElseThrow()));
+            after[index(next)]++;
+            plan.add(next);
+        }
+        return plan;
+    }
+
+    void passed(Step first, Step second) {
+        passed[index(first)][index(second)]++;
+    }
+
+    boolean hasCoveredAll() {
+        return Stream.of(passed).flatMapToInt(Arrays::stream).allMatch(times -> times > 0);
+    }
+
+    /** Lists the covered pairs, with one line for each first step. */
+    String coverage() {
+        StringBuilder lines = new StringBuilder();
+        int covered = 0;
+        for (Step first : Step.values()) {
+            List<Step> seconds = Stream.of(Step.values())
+                    .filter(second -> passed[index(first)][index(second)] > 0)
+                    .toList();
+            covered += seconds.size();
+            lines.append("%n  %s, then %s".formatted(first, seconds.size() == STEPS ? "each step" : seconds));
+        }
+        return "%d of %d pairs are covered:%s".formatted(covered, STEPS * STEPS, lines);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // The numbers never leave this class.
+    private static int index(Step step) {
+        return step.ordinal();
+    }
+}

@@ -1,0 +1,75 @@
+package io.spg99.tests.combined;
+
+import static io.spg99.storage.postgres.PostgresBuilds.BUNDLED;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.sql.SQLException;
+import java.util.Map;
+
+/** The steps that read a database's history or replace its timeline. */
+final class TimelineSteps {
+
+    private TimelineSteps() {}
+
+    static String restore(Scenario scenario, Model database) {
+        Tenant tenant = scenario.tenant;
+        for (Model.Moment unmasked : database.unmaskedHistory) {
+            Outcomes.assertRefused(tenant, database, "restore", Map.of("at", unmasked.at()));
+        }
+        Model.Moment moment = scenario.oneOf(database.history);
+        String losses = Outcomes.awaitSuccess(
+                tenant, database, Tenant.accepted(tenant.post(database, "restore", Map.of("at", moment.at()))));
+        database.contents = moment.contents().copy();
+        return "to " + moment.at() + losses;
+    }
+
+    static String restoreTable(Scenario scenario, Model database) {
+        Tenant tenant = scenario.tenant;
+        for (Model.Moment unmasked : database.unmaskedHistory) {
+            Outcomes.assertRefused(
+                    tenant, database, "table-restores", Map.of("table", Contents.MAIN_TABLE, "at", unmasked.at()));
+        }
+        Model.Moment moment = scenario.oneOf(database.history);
+        String table = scenario.oneOf(moment.contents().tables.keySet());
+        String copy = scenario.unique("restored");
+        String id = Tenant.accepted(
+                        tenant.post(database, "table-restores", Map.of("table", table, "at", moment.at(), "as", copy)))
+                .path("id")
+                .asText();
+        JsonNode outcome = Outcomes.awaitEnd(tenant, tenant.path(database.name) + "/table-restores/" + id);
+        // The copy's index needs a page even if the table is empty.
+        assertEquals(
+                database.isFull ? "failed" : "complete", outcome.path("state").asText(), outcome::toString);
+        if (!database.isFull) {
+            database.contents.tables.put(copy, moment.contents().table(table).copy());
+        }
+        return table + " at " + moment.at() + (database.isFull ? " is refused at the limit" : " as " + copy);
+    }
+
+    static String changeBuild(Scenario scenario, Model database) {
+        String build = database.contents.build.equals(BUNDLED) ? scenario.addedBuild : BUNDLED;
+        String losses = Outcomes.awaitSuccess(
+                scenario.tenant, database, scenario.tenant.set(database, "postgres_build", build));
+        database.contents.build = build;
+        return "to " + build + losses;
+    }
+
+    /** A slot prevents the move. The step then gives up, or drops the slot as the manual advises. */
+    static String move(Scenario scenario, Model database) throws SQLException {
+        Tenant tenant = scenario.tenant;
+        int other = 3 - database.group;
+        Map<String, Integer> request = Map.of("safekeeper_group", other);
+        if (database.slot.isPresent()) {
+            Outcomes.assertRefused(tenant, database, "move", request);
+            if (scenario.random.nextBoolean()) {
+                return "refused with a slot";
+            }
+            SlotSteps.drop(tenant, database);
+        }
+        String losses =
+                Outcomes.awaitSuccess(tenant, database, Tenant.accepted(tenant.post(database, "move", request)));
+        database.group = other;
+        return "to group " + other + losses;
+    }
+}

@@ -1,0 +1,100 @@
+package io.spg99.tests.combined;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.tests.InstalledTools;
+import io.spg99.tests.Limits;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
+import io.spg99.tests.process.ReservedPorts;
+import io.spg99.tests.process.SafekeeperProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+
+/** A {@code dev} with an added PostgreSQL build and its own Safekeepers, and a second group in three more processes. */
+final class TwoGroups implements AutoCloseable {
+
+    private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
+
+    /** No step ends a node. The steps change sizes in quick succession, and try passwords that must fail. */
+    private static final String SETTINGS = """
+            pekko.cluster.failure-detector { heartbeat-interval = 2s, acceptable-heartbeat-pause = 1m }
+            spg99.lifecycle.handoff { cooldown = 1s, retry-max = 2s }
+            spg99.gateway.login-backoff.free-failures = 1000000
+            """;
+
+    private final Path directory = DevProcess.temporaryDirectory();
+    private final Map<String, Path> nodes = new LinkedHashMap<>();
+    private final List<SafekeeperProcess> safekeepers = new ArrayList<>();
+    private @Nullable DevProcess dev;
+
+    TwoGroups() throws IOException {}
+
+    void start() throws IOException {
+        Path pgvector = InstalledTools.directory("pgvector");
+        assumeTrue(Files.isDirectory(pgvector), "pgvector is not installed: run .ci/install");
+        Path builds = Files.createDirectory(directory.resolve("builds"));
+        // As root the servers run as another user, which cannot enter root's home.
+        FileTree.link(pgvector, builds.resolve("added"));
+        String settings =
+                Files.writeString(directory.resolve("settings.conf"), SETTINGS).toString();
+        Path data = directory.resolve("data");
+        int port = ReservedPorts.next();
+        nodes.put("dev", data);
+        dev = DevProcess.start(
+                data,
+                Map.of(BuildDirectories.VARIABLE, builds.toString()),
+                "--config",
+                settings,
+                "--cluster-port",
+                String.valueOf(port),
+                "--idle-timeout",
+                "never");
+        for (String id : List.of("sk1", "sk2", "sk3")) {
+            nodes.put(SECOND.qualify(id), SafekeeperProcess.directory(data, SECOND.qualify(id)));
+            safekeepers.add(SafekeeperProcess.startInGroup(data, id, port, SECOND, "--config", settings));
+        }
+        safekeepers.forEach(SafekeeperProcess::awaitReady);
+        Awaitility.await("the second group serves")
+                .atMost(Limits.HANG)
+                .until(() -> dev().api()
+                                .get("/v2/safekeeper-groups")
+                                .body()
+                                .at("/items/1/reachable")
+                                .asInt()
+                        == safekeepers.size());
+    }
+
+    DevProcess dev() {
+        return Objects.requireNonNull(dev, "dev");
+    }
+
+    List<Path> logs() {
+        return nodes.values().stream()
+                .map(data -> data.resolve("logs").resolve("spg99.log"))
+                .toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (dev != null) {
+            dev.kill();
+        }
+        safekeepers.forEach(SafekeeperProcess::close);
+        for (Map.Entry<String, Path> node : nodes.entrySet()) {
+            NodeLogs.keep(directory, node.getKey(), node.getValue());
+        }
+        FileTree.delete(directory);
+    }
+}

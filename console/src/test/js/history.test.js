@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { familyOf, isPreview, nested, previewName, shortened } from './lineage.js';
+import { familyOf, shortened } from './family.js';
+import { isPreview, nested, previewName } from './lineage.js';
 import { clusters, rangeAround, ticks, withOlderCommits } from './marks.js';
 import { DAY, HOUR, localText, lsnDistance, NOW, parseExpiry, parseMoment, utcText } from './moments.js';
 

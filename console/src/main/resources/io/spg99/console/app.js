@@ -5,7 +5,6 @@ import { ApiError, get, onLoggedOut, post, remove } from './api.js';
 import { checkContact, isLost, onContactChange } from './contact.js';
 import { DatabasePage } from './database.js';
 import { DatabasesPage } from './databases.js';
-import { openFinder } from './finder.js';
 import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
 import { loginView } from './login.js';
@@ -173,6 +172,16 @@ function menuView() {
       </div>
     </div>
   </nav>`;
+}
+
+function openFinder() {
+  // A second press while the module loads must not open a second dialog.
+  attempt(async () => {
+    const finder = await import('./finder.js');
+    if (!document.querySelector('dialog[open]')) {
+      finder.openFinder();
+    }
+  });
 }
 
 function changeLanguage() {

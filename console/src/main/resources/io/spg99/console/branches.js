@@ -2,8 +2,8 @@
 
 import { html, nothing } from 'lit-html';
 import { addressOf, get } from './api.js';
+import { familyOf, shortened } from './family.js';
 import { count, moment } from './format.js';
-import { familyOf, shortened } from './lineage.js';
 import * as live from './live.js';
 import { requiredScriptButton } from './required-script.js';
 import { branchTagsView, depthClass, valueOf as inputValue, shownState, stateView, update, why } from './ui.js';

@@ -6,6 +6,7 @@ import { addressOf, patch, pathOf, post, remove, settled } from './api.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
+import { awaitEnd } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
 import { t } from './words.js';
@@ -31,9 +32,13 @@ async function create(parent, { at }, { name, life, keepPasswords, preparation }
     from: { database: parent.name, at, keep_passwords: keepPasswords, ...preparation },
     expires_at: life || null,
   });
-  // A branch whose creation fails is deleted, and the 404 for it then has the reason.
+  const record = await awaitEnd(made);
+  if (record && record.state !== 'succeeded') {
+    throw new Refusal(t('branch_failed', { why: record.error ?? '' }));
+  }
+  // Without a record, the reason of a failure is in the branch or, once that is deleted, in the 404 for it.
   const branch = await settled(made, ({ state }) => !['creating', 'deleting'].includes(state));
-  if (branch.state === 'error') {
+  if (!record && branch.state === 'error') {
     throw new Refusal(t('branch_failed', { why: branch.last_error ?? '' }));
   }
   return { ...branch, dsn: made.dsn };

@@ -3,9 +3,11 @@
 import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { askToDelete, branch, canStop, canWake, stop, wake } from './actions.js';
+import { newest } from './activity-rows.js';
 import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { isLost } from './contact.js';
+import { Feed } from './feed.js';
 import { ago, count, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
@@ -65,7 +67,7 @@ function asOwner(module, create) {
 /** The database that was shown last: going to another of its tabs shows it at once. @type {{database: Database, tag: string} | undefined} */
 let last;
 
-/** Events that are shown. */
+/** The number of rows under Recent activity. */
 const RECENT = 12;
 
 /** The way from one profile to another, in order. */
@@ -109,8 +111,7 @@ export class DatabasePage {
     this.tag = known?.tag ?? '*';
     /** @type {unknown} */
     this.problem = undefined;
-    /** @type {Happening[]} */
-    this.recent = [];
+    this.recent = new Feed({ database: `${tenant}/${name}` });
     /** @type {Credentials | undefined} */
     this.credentials = undefined;
     /** Of a branch, once its module is loaded. @type {import('./origin.js').Origin | undefined} */
@@ -137,7 +138,7 @@ export class DatabasePage {
     this.load();
     this.part?.open();
     if (!this.part) {
-      this.loadRecent();
+      this.recent.open();
     }
     this.loadCredentials();
     this.loadOrigin();
@@ -147,6 +148,7 @@ export class DatabasePage {
   close() {
     this.isOpen = false;
     this.part?.close();
+    this.recent.close();
     clearTimeout(this.soon);
     this.unfollow?.();
   }
@@ -159,7 +161,6 @@ export class DatabasePage {
   onEvent(event) {
     if (event.kind === live.MISSED) {
       this.load();
-      this.loadRecent();
       if (!this.credentials) {
         this.loadCredentials();
       }
@@ -169,7 +170,6 @@ export class DatabasePage {
       return;
     }
     this.happened = true;
-    this.recent = [event, ...this.recent].slice(0, RECENT);
     if (this.database && event.to) {
       // Shown at once; the rest follows with the answer.
       this.database = { ...this.database, [event.kind]: event.to };
@@ -247,15 +247,6 @@ export class DatabasePage {
     if (module && this.database && !this.origin) {
       this.origin = new module.Origin(this);
       this.origin.findParent(this.database).catch(() => {});
-      update();
-    }
-  }
-
-  async loadRecent() {
-    const about = `${this.tenant}/${this.name}`;
-    const found = await get(`/v2/activity?limit=${RECENT}&database=${encodeURIComponent(about)}`).catch(() => undefined);
-    if (found) {
-      this.recent = found.items;
       update();
     }
   }
@@ -503,11 +494,12 @@ export class DatabasePage {
   }
 
   recentView() {
+    const rows = newest(this.recent.rows() ?? [], RECENT);
     return html`<section class="card">
       <h2>${t('recent')}</h2>
-      ${this.recent.length === 0
+      ${rows.length === 0
         ? html`<p class="hint">${t('nothing_happened')}</p>`
-        : html`<ol class="happenings">${this.recent.map((event) => happeningView(event, false))}</ol>`}
+        : html`<ol class="happenings">${rows.map((row) => happeningView(row, false))}</ol>`}
     </section>`;
   }
 }

@@ -1,6 +1,7 @@
-// Events in words.
+// Shows the rows of a list of activity.
 
 import { html, nothing } from 'lit-html';
+import { causesOf, reasonWords } from './activity-rows.js';
 import { ago, moment } from './format.js';
 import { PROFILES, profileText } from './profiles.js';
 import { recordedStateView } from './ui.js';
@@ -14,29 +15,47 @@ const VALUES = { true: 'on', false: 'off' };
 /** What an operation is called if it copies another database. @type {Record<string, string>} */
 const FROM_ANOTHER = { createDatabase: 'createBranch', restoreDatabase: 'resetDatabase' };
 
-/** How the server's reason for a change shows its cause. @type {Record<string, RegExp>} */
-const CAUSES = { idle: /\bidle\b/i, autoscaler: /\bautoscaler\b/i, restore: /\brestored?\b|^(reset|recovery) to/i, expiry: /\bexpired\b/i };
-
 const TIME = /^\d{4}-\d\d-\d\dT/;
 
+/** @type {typeof import('./operation-texts.js') | undefined} */
+let operationTexts;
+
+/** Call this before showing a record. The first page loads without these texts. */
+export async function loadOperationTexts() {
+  operationTexts ??= await import('./operation-texts.js');
+}
+
 /**
- * @param {Happening} event
+ * @param {import('./activity-rows.js').Row} row
  * @param {boolean} named whether to say which database it was
  */
-export function happeningView(event, named) {
+export function happeningView(row, named) {
+  const what =
+    'operation' in row
+      ? html`${operationTexts?.recordView(row.operation, named)} ${row.requests.map(requesterView)}`
+      : (row.event.kind === 'operation' ? requestView : changeView)(row.event, named);
   return html`<li>
-    <time datetime=${event.at} title=${moment(event.at)}>${ago(event.at)}</time>
-    <span>${event.kind === 'operation' ? operationView(event, named) : changeView(event, named)}</span>
+    <time datetime=${row.at} title=${moment(row.at)}>${ago(row.at)}</time>
+    <div>${what}</div>
   </li>`;
 }
 
+/** The record says what came of this request, so only its sender and its details are shown. @param {Happening} event */
+function requesterView(event) {
+  return html`<span class="change">${t('requested_by')} <b>${event.by}</b> ${detailsView(event)}</span>`;
+}
+
 /** @param {Happening} event @param {boolean} named */
-function operationView(event, named) {
+function requestView(event, named) {
   const about = named ? [event.tenant, event.name].filter(Boolean).join(' / ') : event.name;
   const { source } = event;
   const operation = (source && source.database !== event.name && FROM_ANOTHER[event.operation ?? '']) || event.operation;
-  return html`<b>${event.by}</b> ${t(`o_${operation}`)} <b>${about}</b>
-    <small class="tag">${t(`via_${event.via}`)}</small> ${event.changes?.map(settingView)} ${source ? sourceView(source) : nothing}`;
+  return html`<b>${event.by}</b> ${t(`o_${operation}`)} <b>${about}</b> ${detailsView(event)}`;
+}
+
+/** @param {Happening} request */
+function detailsView({ via, changes, source }) {
+  return html`<small class="tag">${t(`via_${via}`)}</small> ${changes?.map(settingView)} ${source ? sourceView(source) : nothing}`;
 }
 
 /** @param {import('./types.js').Source} source */
@@ -51,28 +70,21 @@ function settingView({ setting, from, to }) {
   return html`<span class="change">${t(setting)}: ${text(from)} → <b>${text(to)}</b></span>`;
 }
 
-/** @param {string} [reason] */
-function causeOf(reason = '') {
-  return Object.keys(CAUSES).find((cause) => CAUSES[cause].test(reason));
-}
-
 /** The server's reason is English, so the kind of the change says in the user's language what happened. @param {Happening} event */
-function reasonView({ from, to, reason = '' }) {
-  const cause = causeOf(reason);
-  const word = [`why_${to}_${cause}`, `why_${from}_${to}`, `why_${to}`].find(hasText);
-  return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${reason}</small></span>`;
+function reasonView(event) {
+  const word = reasonWords(event).find(hasText);
+  return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${event.reason}</small></span>`;
 }
 
 /** @param {Happening} event @param {boolean} named */
 function changeView(event, named) {
   const name = named ? html`<b>${event.tenant} / ${event.name}</b> ` : nothing;
   if (event.kind === 'state') {
-    const state = event.to === 'creating' && causeOf(event.reason) === 'restore' ? 'restoring' : (event.to ?? '');
+    const state = event.to === 'creating' && causesOf(event).includes('restore') ? 'restoring' : (event.to ?? '');
     return html`${name}${recordedStateView(state)} ${reasonView(event)}`;
   }
-  if (event.kind === 'slot') {
+  if (event.kind !== 'scale_state') {
     return html`${name}${reasonView(event)}`;
   }
-  const phase = event.to === 'STEADY' ? t('profile') : t(`p_${event.to}`);
-  return html`${name}${phase} ${reasonView(event)}`;
+  return html`${name}${t(`p_${event.to}`)} ${reasonView(event)}`;
 }

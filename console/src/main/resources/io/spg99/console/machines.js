@@ -47,6 +47,7 @@ export function machineView(node, { report, problems, isStale, isAlone, changed 
       ${node.roles.map((role) => html`<small class="tag">${role}</small>`)}
       ${node.drained && !node.state.startsWith('drain') ? html`<small class="tag temporary">${t('n_drained')}</small>` : nothing}
     </p>
+    ${node.drain_obstacle ? html`<p class="problem">${t('drain_obstacle')} <span lang="en">${node.drain_obstacle}</span></p>` : nothing}
     ${report && !isGone ? gaugesView(report, troubled) : html`<p class="hint">${t('no_report')}</p>`}
     ${factsView(node, isGone ? undefined : report, troubled, isStale)}
     ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}

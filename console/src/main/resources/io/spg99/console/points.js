@@ -5,6 +5,7 @@ import { get, patch, pathOf, post, remove, serverTime } from './api.js';
 import { moment, size } from './format.js';
 import { momentView } from './history-texts.js';
 import { localText, parseExpiry } from './moments.js';
+import { awaitEnd } from './outcome.js';
 import { may } from './rights.js';
 import { ask, Refusal, update, why } from './ui.js';
 import { t } from './words.js';
@@ -53,8 +54,13 @@ export class RestorePoints {
         <label>${t('name')}<input name="name" required maxlength="63" autocomplete="off" spellcheck="false" autofocus /><small>${t('point_name_rule')}</small></label>
         ${expiryView(null)}`,
       work: async (form) => {
-        await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryOf(form) });
+        const point = await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryOf(form) });
+        this.load();
+        const record = point.state === 'ready' ? undefined : await awaitEnd(point);
         await this.load();
+        if (record && record.state !== 'succeeded') {
+          throw new Refusal(t('point_failed', { why: record.error ?? '' }));
+        }
       },
     });
   }

@@ -5,11 +5,14 @@ import { ApiError, get, pathOf, post, settled } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
 import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
+import { lossesView } from './operation-texts.js';
+import { awaitEnd } from './outcome.js';
 import { preparationOf, scriptView } from './preparing.js';
 import { ask, Refusal, say, why } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
+/** @typedef {import('./types.js').Loss} Loss */
 /** @typedef {import('./moments.js').Moment} Moment */
 
 /**
@@ -51,6 +54,15 @@ export function askToReset(branch, then) {
 function askToReplace(database, { word, view, fields, body, then }) {
   const { active_connections: connections, history_retention: retention } = database;
   let isRunning = false;
+  /** It is undefined until the API has answered, and null if the API could not say. @type {Loss[] | null | undefined} */
+  let expected;
+  const checked = get(`${pathOf(database)}/losses?operation=${word}`)
+    .catch(() => ({ losses: null }))
+    .then(({ losses }) => {
+      expected = losses;
+      redraw();
+      return losses;
+    });
   const redraw = ask({
     title: t(`${word}_title`, database),
     action: t(word),
@@ -58,15 +70,19 @@ function askToReplace(database, { word, view, fields, body, then }) {
     dangerous: true,
     view: () => html`${view}
       <p>${t(`${word}_clients`)} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
+      ${expected === null ? html`<p>${t('losses_unknown')}</p>` : lossesView(t('losses_expected'), expected ?? [])}
       <p>${t('restore_undo', { retention: undoTimeText(retention) })}</p> ${fields}
       ${isRunning ? html`<progress aria-label=${t('restore_running')}></progress><p class="hint">${t('restore_running')}</p>` : nothing}`,
     work: async (form) => {
+      if (expected === undefined && (await checked)?.length !== 0) {
+        throw new Refusal(t('losses_review'));
+      }
       isRunning = true;
       redraw();
-      const after = await restore(database, body(form)).finally(() => (isRunning = false));
+      const { after, losses } = await restore(database, body(form)).finally(() => (isRunning = false));
       const done = t(`${word}_done`, database);
-      if (after.brought_back) {
-        ask({ title: done, view: () => broughtBackView(after.brought_back) });
+      if (after.brought_back || losses.length > 0) {
+        ask({ title: done, view: () => html`${lossesView(t('losses_had'), losses)} ${broughtBackView(after.brought_back)}` });
       } else {
         say(done);
       }
@@ -75,22 +91,30 @@ function askToReplace(database, { word, view, fields, body, then }) {
   });
 }
 
-/** Returns the database when it has its new contents. @param {Database} database @param {object} body */
+/** Returns the database when it has its new contents, and what it has lost. @param {Database} database @param {object} body */
 async function restore(database, body) {
   /** @type {Database} */
   const before = await get(pathOf(database));
   if (before.id !== database.id) {
     throw new Refusal(t('gone'));
   }
-  /** @type {Database} */
-  const after = await post(`${pathOf(database)}/restore`, body)
-    .then((accepted) => settled(accepted, ({ restoring }) => !restoring))
-    .catch((error) => {
-      const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500;
-      throw isRefused ? error : new Refusal(`${why(error)} ${t('restore_unknown')}`);
-    });
+  /** @param {unknown} error @returns {never} */
+  const explain = (error) => {
+    const isRefused = error instanceof ApiError && error.status >= 400 && error.status < 500;
+    throw isRefused ? error : new Refusal(`${why(error)} ${t('restore_unknown')}`);
+  };
+  const accepted = await post(`${pathOf(database)}/restore`, body).catch(explain);
+  const record = await awaitEnd(accepted).catch(explain);
+  if (record && record.state !== 'succeeded') {
+    throw new Refusal(t('restore_failed', { why: record.error ?? '' }));
+  }
+  if (record) {
+    // The restore has succeeded even if the database cannot be read now.
+    return { after: /** @type {Database} */ (await get(pathOf(database)).catch(() => ({ ...accepted, brought_back: null }))), losses: record.losses };
+  }
+  const after = await settled(accepted, ({ restoring }) => !restoring).catch(explain);
   if (after.timeline_id === before.timeline_id) {
     throw new Refusal(t('restore_failed', { why: after.last_error ?? '' }));
   }
-  return after;
+  return { after, losses: /** @type {Loss[]} */ (accepted.losses ?? []) };
 }

@@ -128,9 +128,26 @@
  * @property {string} [operation]
  * @property {string} [by]
  * @property {string} [via]
+ * @property {string} [operation_id] the long operation that it belongs to
  * @property {Source} [source] what a branch or a restore was made from
  * @property {{setting: string, from: string, to: string}[]} [changes]
  */
+
+/**
+ * @typedef {object} Operation the record of a long operation
+ * @property {string} id
+ * @property {string} kind
+ * @property {'running' | 'succeeded' | 'failed' | 'cancelled'} state
+ * @property {string | null} tenant
+ * @property {string | null} database
+ * @property {string | null} target
+ * @property {string | null} progress
+ * @property {string | null} error
+ * @property {Loss[]} losses
+ * @property {string} started_at
+ */
+
+/** @typedef {{kind: string, name: string, message: string}} Loss */
 
 /** @typedef {{id: number, at: string, severity: string, code: string | null, process: number | null, message: string}} LogLine */
 
@@ -304,6 +321,7 @@
  * @property {string} state
  * @property {string} since
  * @property {boolean} drained
+ * @property {string} [drain_obstacle] why its drain cannot finish
  * @property {string | null} [zone]
  * @property {number | null} databases
  */

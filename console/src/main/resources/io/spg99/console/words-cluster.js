@@ -73,6 +73,7 @@ const CLUSTER_WORDS = {
     drain_hint:
       'The node hands its databases over to other nodes, and their clients pause briefly. ' +
       'It takes no databases until you undrain it, even after a restart. Its other roles keep running.',
+    drain_obstacle: 'The drain cannot finish:',
     drain_done: '{name} is being drained.',
     undrain: 'Undrain',
     undrain_question: 'Undrain {name}?',
@@ -164,6 +165,7 @@ const CLUSTER_WORDS = {
     drain_hint:
       'Узел передаст свои базы другим узлам, и их клиенты ненадолго приостановятся. Он не будет принимать ' +
       'базы даже после перезапуска, пока вы не вернёте его в работу. Остальные его роли продолжат работать.',
+    drain_obstacle: 'Вывод из работы не может завершиться:',
     drain_done: 'Узел {name} выводится из работы.',
     undrain: 'Вернуть в работу',
     undrain_question: 'Вернуть {name} в работу?',

@@ -32,6 +32,7 @@ const HISTORY_WORDS = {
     point_name_rule: 'A letter, and then letters, digits, _, - and dots.',
     point_choose: 'Choose',
     point_creating: 'being created',
+    point_failed: 'The restore point could not be created: {why}',
     point_cost: '{size} of extra storage',
     point_until: 'kept until {time}',
     point_for_ever: 'kept until it is deleted',
@@ -146,6 +147,8 @@ const HISTORY_WORDS = {
     restore_running: 'The contents are being replaced. This continues if you close the dialog.',
     restore_done: '{name} is restored.',
     restore_failed: 'The data was not replaced: {why}',
+    losses_unknown: 'The Console could not check for replication slots and subscriptions. The database will lose any that it has.',
+    losses_review: 'Nothing has changed yet. Review what the database will lose, and confirm again.',
     restore_unknown: 'The restore may still happen. Check the tab History before you try again.',
     required_script: 'Script for CI branches',
     required_script_hint:
@@ -188,6 +191,7 @@ const HISTORY_WORDS = {
     point_name_rule: 'Латинская буква, затем буквы, цифры, _, - и точки.',
     point_choose: 'Выбрать',
     point_creating: 'создаётся',
+    point_failed: 'Не удалось создать точку восстановления: {why}',
     point_cost: 'дополнительно занимает {size}',
     point_until: 'хранится до {time}',
     point_for_ever: 'хранится до удаления',
@@ -302,6 +306,8 @@ const HISTORY_WORDS = {
     restore_running: 'Данные заменяются. Это продолжится, даже если закрыть окно.',
     restore_done: 'База {name} восстановлена.',
     restore_failed: 'Восстановление не удалось, база не изменилась: {why}',
+    losses_unknown: 'Не удалось проверить слоты репликации и подписки. Если они есть, база их потеряет.',
+    losses_review: 'Пока ничего не изменилось. Посмотрите, что потеряет база, и подтвердите ещё раз.',
     restore_unknown: 'Восстановление ещё может выполниться. Перед повтором проверьте вкладку «История».',
     required_script: 'Скрипт для веток CI',
     required_script_hint:

@@ -4,6 +4,14 @@ import { WORDS } from './words.js';
 
 const MONITORING_WORDS = {
   en: {
+    statement: 'Statement',
+    q_total_ms: 'Total time',
+    q_mean_ms: 'Mean',
+    q_max_ms: 'Maximum',
+    q_calls: 'Calls',
+    q_rows: 'Rows',
+    q_blocks_read: 'Blocks read',
+    download: 'Download',
     plan_cost: 'estimated cost {cost}',
     plan_expected: '{count} expected',
     plan_share: 'This step’s share of the total',
@@ -21,6 +29,14 @@ const MONITORING_WORDS = {
     plan_hint: 'Show the plan without running the statement. This wakes the database.',
   },
   ru: {
+    statement: 'Запрос',
+    q_total_ms: 'Всего',
+    q_mean_ms: 'В среднем',
+    q_max_ms: 'Максимум',
+    q_calls: 'Вызовы',
+    q_rows: 'Строки',
+    q_blocks_read: 'Прочитано блоков',
+    download: 'Скачать',
     plan_cost: 'оценка стоимости {cost}',
     plan_expected: 'ожидалось: {count}',
     plan_share: 'Доля этого шага в общем итоге',

@@ -53,6 +53,7 @@ class ConsoleSourcesTest {
         for (String file : List.of(
                 "words.js",
                 "words-access.js",
+                "words-activity.js",
                 "words-audit.js",
                 "words-charts.js",
                 "words-cluster.js",
@@ -61,7 +62,8 @@ class ConsoleSourcesTest {
                 "words-groups.js",
                 "words-history.js",
                 "words-monitoring.js",
-                "words-moving-in.js")) {
+                "words-moving-in.js",
+                "words-operations.js")) {
             String[] languages = Files.readString(SOURCES.resolve(file)).split("\n  ru: \\{", -1);
             assertEquals(names(key, languages[0]), names(key, languages[1]), file);
             names(key, languages[0]).forEach(name -> assertTrue(english.add(name), name + " is defined twice"));

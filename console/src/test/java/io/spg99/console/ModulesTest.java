@@ -24,7 +24,8 @@ class ModulesTest {
                 "history.test.js",
                 "import.test.js",
                 "kept.test.js",
-                "misfits.test.js"
+                "misfits.test.js",
+                "operations.test.js"
             })
     void passesInNode(String test, @TempDir Path directory) throws Exception {
         assumeTrue(ConsoleSourcesTest.isInstalled("node"), "needs Node to run the Console's JavaScript");

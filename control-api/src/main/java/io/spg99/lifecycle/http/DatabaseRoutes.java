@@ -203,7 +203,8 @@ final class DatabaseRoutes {
                 .addBranch(spec, allowed, key)
                 .thenCompose(added -> credentials.fields(spec))
                 .thenCompose(login -> orStillCreating(spec, createNow(spec, start))
-                        .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, withOperation(login, spec))));
+                        .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply, withOperation(login, spec))))
+                .thenApply(response -> OperationLog.withBegun(response, Optional.of(spec.databaseId())));
     }
 
     /** The creation of a branch has the branch's ID, so an answer that comes before the actor's can name it too. */

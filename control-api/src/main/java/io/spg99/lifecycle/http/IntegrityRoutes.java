@@ -50,7 +50,8 @@ final class IntegrityRoutes {
                                 request -> find.apply(request)
                                         .thenCompose(
                                                 database -> catalog.integrity().request(database, mode))
-                                        .thenApply(row -> Responses.json(StatusCodes.ACCEPTED, json(row))))
+                                        .thenApply(row -> OperationLog.withBegun(
+                                                Responses.json(StatusCodes.ACCEPTED, json(row)), row.operationId())))
                         .needs(Permission.CAN_SCALE));
         Route show = Route.of(
                 HttpMethods.GET,

@@ -36,6 +36,13 @@ final class OperationLog {
         this.names = names;
     }
 
+    /** Returns the response, marked so that the request's event names the operation that it has begun. */
+    static HttpResponse withBegun(HttpResponse response, Optional<String> operationId) {
+        return operationId
+                .map(id -> response.addAttribute(BEGUN, new Begun(id, List.of())))
+                .orElse(response);
+    }
+
     void accepted(Route route, ApiRequest request, HttpResponse response) {
         String name = names.of(route).orElse(null);
         if (route.method().equals(HttpMethods.GET)

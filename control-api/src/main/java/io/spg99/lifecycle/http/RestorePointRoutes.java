@@ -72,7 +72,9 @@ final class RestorePointRoutes {
                 .thenCompose(open -> ask(row, create))
                 .thenApply(points -> {
                     boolean ready = points.getFirst().state().equals(RestorePointView.READY);
-                    return Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst());
+                    return OperationLog.withBegun(
+                            Responses.json(ready ? StatusCodes.CREATED : StatusCodes.ACCEPTED, points.getFirst()),
+                            points.getFirst().operationId());
                 });
     }
 

@@ -159,10 +159,7 @@ class OpenApiTest {
     /** What somebody did is told in the Console's words. */
     @Test
     void theConsoleHasWordsForEachOperationThatIsLogged() throws IOException {
-        String words;
-        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("/io/spg99/console/words.js"))) {
-            words = new String(file.readAllBytes(), StandardCharsets.UTF_8);
-        }
+        String words = consoleFile("words.js") + consoleFile("words-activity.js");
         // Those of statements are not logged, nor is who joins with a token instead of a key.
         Set<String> unlogged = Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode");
         DOCUMENT.get("paths")
@@ -172,5 +169,11 @@ class OpenApiTest {
                                 operation.getValue().path("operationId").asText())
                         .filter(name -> !unlogged.contains(name))
                         .forEach(name -> assertTrue(words.contains(" o_" + name + ":"), name)));
+    }
+
+    private String consoleFile(String name) throws IOException {
+        try (InputStream file = Objects.requireNonNull(getClass().getResourceAsStream("/io/spg99/console/" + name))) {
+            return new String(file.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 }

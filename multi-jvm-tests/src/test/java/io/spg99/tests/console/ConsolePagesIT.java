@@ -315,13 +315,15 @@ class ConsolePagesIT {
         Map<String, ?> up = Map.of("name", "db1", "roles", List.of("compute"), "state", "up", "drained", false);
         Map<String, ?> drained =
                 Map.of("name", "db1", "roles", List.of("compute"), "state", "drained", "drained", true);
+        Map<String, ?> stuck =
+                Map.of("name", "db2", "roles", List.of("compute"), "state", "draining", "drain_obstacle", NASTY);
         ObjectNode cluster = (ObjectNode) dev.api().get("/v2/cluster").body();
         cluster.put("status", "degraded").putPOJO("problems", problems);
         page("#/databases");
         try (StagedAnswers answers = new StagedAnswers(browser)) {
             answers.give("/v2/health", Map.of("status", "degraded", "roles", Map.of(), "problems", problems));
             answers.give("/v2/cluster", cluster);
-            answers.give("/v2/nodes", Map.of("items", List.of(up, lost)));
+            answers.give("/v2/nodes", Map.of("items", List.of(up, lost, stuck)));
             browser.see(".banner[data-status=degraded]", NASTY);
             check();
             browser.click(".banner a", "Cluster");
@@ -332,6 +334,7 @@ class ConsolePagesIT {
                     browser.run("return document.querySelector('[data-problem]').dataset.node")
                             .asText());
             browser.see(".machine[data-state=down] h3", NASTY);
+            browser.see(".machine[data-state=draining] .problem", "The drain cannot finish: " + NASTY);
             check();
 
             answers.give("/v2/nodes/db1/drain", drained);
@@ -649,13 +652,20 @@ class ConsolePagesIT {
         shop.submit();
         browser.see(".points li", "kept until");
         browser.click(".restores button", "Undo");
-        shop.submit();
+        browser.click("dialog button[type=submit]", "Restore");
+        browser.see("dialog .losses li", "the login of the role leaver");
+        browser.click("dialog button", "Done");
         assertEquals("0 sales", shop.sql(countRows));
 
         browser.click(".points button:enabled", "Choose");
         browser.see("#chosen", "Restore point all_sales");
         check();
-        browser.click(".chooser button.bad:enabled", "Restore");
+        try (StagedAnswers answers = new StagedAnswers(browser)) {
+            Map<String, ?> slot = Map.of("kind", "slot", "name", NASTY, "message", NASTY);
+            answers.give("/v2/tenants/demo/dbs/shop/losses", Map.of("losses", List.of(slot)));
+            browser.click(".chooser button.bad:enabled", "Restore");
+            browser.see("dialog .losses li", "the replication slot " + NASTY);
+        }
         browser.click("dialog button[type=submit]", "Restore");
         browser.see("dialog", "can log in again: leaver");
         browser.click("dialog button", "Done");
@@ -667,6 +677,12 @@ class ConsolePagesIT {
         browser.click(".points button", "Delete");
         shop.submit();
         browser.see(".points .hint", "gives a moment a name");
+
+        browser.click(".tabs a", "Overview");
+        browser.see(".happenings > li:has(.succeeded):has(.losses)", "the login of the role leaver");
+        browser.see(".happenings > li:has(.succeeded):has(.tag)", "New restore point: all_sales");
+        assertFalse(browser.shows(".happenings", "The data is being replaced"), "a restore is one row");
+        check();
 
         browser.click(".title button", "Create branch");
         browser.write("dialog input[name=name]", "trial");
@@ -681,7 +697,13 @@ class ConsolePagesIT {
         browser.click("button", "Show password");
         browser.see("button", "Hide password");
         assertFalse(browser.text(".connect pre").contains(dev.password()), "a branch has its own password");
-        browser.see(".happenings li", "created the branch trial");
+        browser.see(".happenings > li:has(.succeeded):has(.tag)", "Branch from a database: shop");
+        browser.click("nav button", "Search");
+        browser.write("dialog.finder input", "Activity");
+        browser.click("dialog.finder li", "Activity");
+        browser.see(".happenings > li:has(.succeeded):has(.tag)", "demo / trial Branch from a database");
+        browser.click(".title label", "Only requests");
+        browser.see(".happenings li", "PostgreSQL accepts connections");
         List<String> complaints = browser.complaints();
         // A request for the preview can be under way when it is discarded.
         complaints.removeIf(complaint -> complaint.contains("/dbs/shop_preview_"));

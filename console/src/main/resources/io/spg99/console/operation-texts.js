@@ -1,0 +1,32 @@
+// Describes long operations and their losses in the user's language.
+
+import { html, nothing } from 'lit-html';
+import { hasText, t } from './words.js';
+import './words-operations.js';
+
+/**
+ * @param {import('./types.js').Operation} operation
+ * @param {boolean} named whether to say which database it is about
+ */
+export function recordView({ kind, state, tenant, database, target, progress, error, losses }, named) {
+  const title = hasText(`op_${kind}`) ? t(`op_${kind}`) : kind;
+  return html`${named && database ? html`<b>${tenant} / ${database}</b> ` : nothing}${target ? `${title}: ${target}` : title}
+    <span class="state ${state}"><i aria-hidden="true"></i>${t(`op_${state}`)}</span>
+    ${progress || error ? html`<small class="change ${state === 'failed' ? 'problem' : ''}" lang="en">${error ?? progress}</small>` : nothing}
+    ${lossesView(t(state === 'running' ? 'losses_expected' : 'losses_had'), losses)}`;
+}
+
+/** The server's message is English, so each loss is also named in the user's language. @param {string} title @param {import('./types.js').Loss[]} losses */
+export function lossesView(title, losses) {
+  if (losses.length === 0) {
+    return nothing;
+  }
+  return html`<div class="losses">
+    ${title}
+    <ul>
+      ${losses.map(
+        ({ kind, name, message }) => html`<li>${hasText(`loss_${kind}`) ? t(`loss_${kind}`) : kind} <b>${name}</b> <small lang="en">${message}</small></li>`,
+      )}
+    </ul>
+  </div>`;
+}

@@ -1,0 +1,36 @@
+// Waits for the outcome of a long operation.
+
+import { ApiError, get } from './api.js';
+
+const POLL_MS = 500;
+
+/** The operation goes on while the API answers with these, or does not answer. */
+const AWAY = [0, 502, 503, 504];
+
+/**
+ * Returns the record of the operation that an answer names, once it has ended. An older node has no record, and the
+ * caller must then watch the object itself.
+ *
+ * @param {{operation_id?: string | null}} answer
+ * @returns {Promise<import('./types.js').Operation | undefined>}
+ */
+export async function awaitEnd({ operation_id: id }) {
+  while (id) {
+    try {
+      const record = await get(`/v2/operations/${encodeURIComponent(id)}`);
+      if (record.state !== 'running') {
+        return record;
+      }
+    } catch (error) {
+      const status = error instanceof ApiError ? error.status : 0;
+      if (status === 404) {
+        return undefined;
+      }
+      if (!AWAY.includes(status)) {
+        throw error;
+      }
+    }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+  return undefined;
+}

@@ -1,0 +1,63 @@
+// The texts about requests that concern no database. They are fetched with the Activity page, and added to the others.
+
+import { WORDS } from './words.js';
+
+const ACTIVITY_WORDS = {
+  en: {
+    only_operations: 'Only requests and long operations',
+    o_createTenant: 'created tenant',
+    o_ensureTenant: 'created tenant',
+    o_deleteTenant: 'deleted tenant',
+    o_rotateCredentials: 'gave a new password to',
+    o_verifySystemDatabase: 'verified the system database',
+    o_repairSystemDatabase: 'repaired the system database',
+    o_createKey: 'created API key',
+    o_recoverKey: 'created recovery API key',
+    o_revokeKey: 'revoked API key',
+    o_setContact: 'changed the contact',
+    o_drainNode: 'drained the node',
+    o_undrainNode: 'undrained the node',
+    o_removeNode: 'removed the node',
+    o_drainSafekeeperGroup: 'drained the Safekeeper group',
+    o_undrainSafekeeperGroup: 'undrained the Safekeeper group',
+    o_recoverSafekeeperGroup: 'recovered the Safekeeper group',
+    o_removeSafekeeperGroup: 'removed the Safekeeper group',
+    o_choosePlan: 'chose another plan',
+    o_rotateCa: 'took a step in rotating the CA',
+    o_rotateMasterKey: 'rotated the master key',
+    o_adoptTimeline: 'adopted the timeline',
+    o_deleteTimeline: 'deleted the timeline',
+    o_createLoginLink: 'created a login link',
+    o_createNodeToken: 'created a token for a new node',
+  },
+  ru: {
+    only_operations: 'Только запросы и долгие операции',
+    o_createTenant: '— создан арендатор',
+    o_ensureTenant: '— создан арендатор',
+    o_deleteTenant: '— удалён арендатор',
+    o_rotateCredentials: '— новый пароль для',
+    o_verifySystemDatabase: '— проверена системная база',
+    o_repairSystemDatabase: '— исправлена системная база',
+    o_createKey: '— создан ключ API',
+    o_recoverKey: '— создан аварийный ключ API',
+    o_revokeKey: '— отозван ключ API',
+    o_setContact: '— изменён контакт',
+    o_drainNode: '— выведен из работы узел',
+    o_undrainNode: '— возвращён в работу узел',
+    o_removeNode: '— удалён узел',
+    o_drainSafekeeperGroup: '— выведена из работы группа Safekeeper',
+    o_undrainSafekeeperGroup: '— возвращена в работу группа Safekeeper',
+    o_recoverSafekeeperGroup: '— восстановлена группа Safekeeper',
+    o_removeSafekeeperGroup: '— удалена группа Safekeeper',
+    o_choosePlan: '— выбран другой тариф',
+    o_rotateCa: '— выполнен шаг смены корневого сертификата',
+    o_rotateMasterKey: '— заменён мастер-ключ',
+    o_adoptTimeline: '— создана база из таймлайна',
+    o_deleteTimeline: '— удалён таймлайн',
+    o_createLoginLink: '— создана ссылка для входа',
+    o_createNodeToken: '— создан токен для нового узла',
+  },
+};
+
+Object.assign(WORDS.en, ACTIVITY_WORDS.en);
+Object.assign(WORDS.ru, ACTIVITY_WORDS.ru);

@@ -1,0 +1,75 @@
+// The rows of a list of activity, and the wait for an operation. ModulesTest runs this beside the modules.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { mergeRecords, newest, reasonWords, rowsOf } from './activity-rows.js';
+import { awaitEnd } from './outcome.js';
+
+globalThis.localStorage = { getItem: () => 'en' };
+const { hasText, t } = await import('./words.js');
+
+const at = (second) => new Date(second * 1000).toISOString();
+const record = (id, second, state = 'succeeded') => ({ id, state, started_at: at(second) });
+const event = (to, second, more) => ({ kind: 'state', to, at: at(second), ...more });
+const names = (rows) => rows.map((row) => row.operation?.id ?? row.event.to);
+
+test('a move is one row, among the events that belong to no operation', () => {
+  const phases = ['STEADY', 'COOLDOWN', 'SWITCHING', 'STARTING_NEW', 'STOPPING_OLD', 'DRAINING', 'FREEZING', 'PREPARING'];
+  const steps = phases.map((phase, i) => event(phase, 19 - i, { kind: 'scale_state', operation_id: 'move' }));
+  assert.deepEqual(names(rowsOf([event('stopped', 30), ...steps, event('ready', 1)], [record('move', 12)])), ['stopped', 'move', 'ready']);
+  assert.deepEqual(names(rowsOf(steps, [])), phases, 'events without a record stay');
+});
+
+test('the row of an operation has its request, and an operation needs no event', () => {
+  const request = { kind: 'operation', at: at(3), operation_id: 'restore' };
+  const rows = rowsOf([event('lost', 4, { kind: 'loss', operation_id: 'restore' }), request], [record('import', 9), record('restore', 2)]);
+  assert.deepEqual(names(rows), ['import', 'restore']);
+  assert.deepEqual(rows[1].requests, [request]);
+});
+
+test('the rows end where a list has older items, but a running operation is always shown', () => {
+  const events = [event('ready', 8), event('booting', 4)];
+  const records = [record('new', 6), record('old', 2), record('drain', 1, 'running')];
+  assert.deepEqual(names(rowsOf(events, records, { events: true })), ['ready', 'new', 'booting', 'drain']);
+  assert.deepEqual(names(rowsOf(events, records.slice(0, 1), { records: true })), ['ready', 'new']);
+  assert.deepEqual(names(newest(rowsOf(events, records), 1)), ['ready', 'drain']);
+});
+
+test('a fresh record replaces the known one', () => {
+  const fresh = [record('b', 2), record('a', 1, 'failed')];
+  assert.deepEqual(mergeRecords([record('a', 1, 'running')], fresh), fresh);
+});
+
+test('only a handoff to another profile is said to change the profile', () => {
+  const text = (reason, to = 'PREPARING') => t(reasonWords({ from: 'STEADY', to, reason }).find(hasText));
+  assert.equal(text('L1 to L2: requested'), 'Another profile was chosen.');
+  assert.equal(text('L2 to L1: autoscaler: idle'), 'The autoscaler chose another profile.');
+  for (const reason of ['the database moves to another node', 'logical_replication has changed', 'L2 to L2: autoscaler']) {
+    assert.doesNotMatch(text(reason) + text(reason, 'COOLDOWN'), /profile/);
+  }
+});
+
+/** The API gives these answers in turn. A number is the status of an error, and 0 is no answer. */
+function answerWith(...answers) {
+  globalThis.setTimeout = (run) => run();
+  globalThis.fetch = async (path) => {
+    assert.equal(path, '/v2/operations/a');
+    const answer = answers.shift();
+    if (answer === 0) {
+      throw new TypeError('no connection');
+    }
+    return typeof answer === 'number' ? Response.json({}, { status: answer }) : Response.json(answer);
+  };
+}
+
+test('the wait outlasts an API that is away, and returns the outcome', async () => {
+  answerWith(record('a', 1, 'running'), 0, 503, record('a', 1, 'cancelled'));
+  assert.equal((await awaitEnd({ operation_id: 'a' })).state, 'cancelled');
+});
+
+test('the wait ends without a record, and at a refusal', async () => {
+  answerWith(404, 403);
+  assert.equal(await awaitEnd({}), undefined);
+  assert.equal(await awaitEnd({ operation_id: 'a' }), undefined);
+  await assert.rejects(awaitEnd({ operation_id: 'a' }), { status: 403 });
+});

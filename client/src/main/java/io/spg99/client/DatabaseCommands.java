@@ -59,7 +59,7 @@ final class DatabaseCommands {
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
-                        .option("-y, --yes", "Do not ask before --postgres-build drops replication slots.")
+                        .option("-y, --yes", "Do not ask before a change drops replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",
@@ -239,6 +239,11 @@ final class DatabaseCommands {
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
                     + ", --postgres-build");
+        }
+        if (settings.has("logical_replication")
+                && !settings.get("logical_replication").isTrue()) {
+            OperationCommands.askBeforeLosses(
+                    call, "logical_replication_off", "Turn logical replication of %s off?".formatted(call.database()));
         }
         Json changed = call.api().call("PATCH", call.database().path(), settings);
         if (settings.has("logical_replication")

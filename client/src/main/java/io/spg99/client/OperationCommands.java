@@ -28,6 +28,9 @@ final class OperationCommands {
 
     private static void list(Call call) {
         if (call.has("--id")) {
+            if (call.required("--id").isBlank()) {
+                throw Failure.wrongCall("--id needs the ID of an operation, as 'spg99 operations' lists it");
+            }
             Json operation = call.api().get(PATH + Api.path(call.required("--id")));
             if (call.output().isTable()) {
                 sayLosses(call, operation);
@@ -130,6 +133,14 @@ final class OperationCommands {
                 .flatMap(answer -> answer.get("losses").items().stream())
                 .map(loss -> " " + loss.get("message").text())
                 .collect(Collectors.joining());
+    }
+
+    /** Only a terminal is asked, because scripts have always run these commands without {@code --yes}. */
+    static void askBeforeLosses(Call call, String operation, String question) {
+        String losses = call.caller().terminal().isPresent() ? expectedLosses(call, operation) : "";
+        if (!losses.isEmpty()) {
+            call.confirm(question + losses);
+        }
     }
 
     static void sayLosses(Call call, Json answer) {

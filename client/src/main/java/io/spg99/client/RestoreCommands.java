@@ -130,13 +130,8 @@ final class RestoreCommands {
         DatabaseName name = call.database();
         String build = call.value("--postgres-build").orElseThrow();
         Json before = read(call);
-        // A script that ran before this question existed has no --yes, so only a terminal is asked.
-        if (call.caller().terminal().isPresent()
-                && !before.get("postgres_build").text().equals(build)) {
-            String losses = OperationCommands.expectedLosses(call, "build_change");
-            if (!losses.isEmpty()) {
-                call.confirm("Move %s to the build %s?%s".formatted(name, build, losses));
-            }
+        if (!before.get("postgres_build").text().equals(build)) {
+            OperationCommands.askBeforeLosses(call, "build_change", "Move %s to the build %s?".formatted(name, build));
         }
         Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
         if (after.get("restoring").isTrue()) {

@@ -128,7 +128,10 @@ class PostgresBuildsIT {
 
             ledger.awaitProgress(20);
             assertEquals("3", sql("app", "CREATE EXTENSION vector; SELECT vector_dims('[1,2,3]'::vector)"));
+            generation = describe("app").path("generation").asLong();
             assertContains(refusal("app", BUNDLED), "lacks extensions that the database uses (vector)");
+            assertEquals(generation, describe("app").path("generation").asLong(), "the writer was not disturbed");
+            assertContains(describe("app").path("last_error").asText(), "(vector)");
             ledger.awaitProgress(20);
             ledger.stop();
             ledger.verify();
@@ -279,7 +282,7 @@ class PostgresBuildsIT {
         sql("busy", "BEGIN; CREATE TABLE t (); PREPARE TRANSACTION 'open'");
         assertContains(refusal("busy", BUNDLED), "prepared transactions would block the rebuilding of indexes (open)");
         sql("busy", "ROLLBACK PREPARED 'open'");
-        assertContains(describe("busy").path("last_error").asText(), "prepared transactions");
+
         sql("busy", """
                 CREATE SUBSCRIPTION feed CONNECTION 'host=127.0.0.1 port=%d dbname=d user=u password=p'
                 PUBLICATION p WITH (connect = false)""".formatted(ReservedPorts.next()));

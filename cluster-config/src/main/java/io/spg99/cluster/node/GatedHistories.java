@@ -8,6 +8,7 @@ import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.wal.Lsn;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -34,7 +35,12 @@ record GatedHistories(Histories histories, HistoryGate gate) implements Historie
 
     @Override
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
-        return unlessRefused(DatabaseReply.Conflict::new, () -> histories.restore(databaseId, from));
+        return restore(databaseId, from, List.of());
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
+        return unlessRefused(DatabaseReply.Conflict::new, () -> histories.restore(databaseId, from, extensions));
     }
 
     @Override

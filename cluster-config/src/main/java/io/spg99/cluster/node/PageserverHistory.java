@@ -13,6 +13,7 @@ import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -20,10 +21,16 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The history work of this node's Pageserver. */
 record PageserverHistory(
@@ -73,9 +80,25 @@ record PageserverHistory(
     }
 
     @Override
-    public Optional<Set<String>> builds() {
+    public Optional<Map<String, Set<String>>> builds() throws IOException {
         installed.refresh();
-        return Optional.of(installed.names());
+        Map<String, Set<String>> builds = new TreeMap<>();
+        for (String name : installed.names()) {
+            // Beside an installed build, the bundled one is not unpacked before a database needs it.
+            boolean packed =
+                    name.equals(PostgresBuilds.BUNDLED) && installed.standard().isInstalled();
+            builds.put(name, packed ? Set.of() : extensions(installed.named(name)));
+        }
+        return Optional.of(builds);
+    }
+
+    private static Set<String> extensions(PostgresBinaries build) throws IOException {
+        try (Stream<Path> files = Files.list(build.extensions())) {
+            return files.map(file -> file.getFileName().toString())
+                    .filter(name -> name.endsWith(".control"))
+                    .map(name -> name.substring(0, name.lastIndexOf('.')))
+                    .collect(Collectors.toSet());
+        }
     }
 
     @Override

@@ -28,7 +28,15 @@ public final class OperationRows {
     public static final int KEPT_DAYS = 30;
 
     /** @param tenantId empty for an operation of the platform */
-    public record Row(LongOperation operation, Optional<String> tenantId) {}
+    public record Row(LongOperation operation, Optional<String> tenantId, Optional<String> branchKey) {
+
+        /** A branch key sees what the actors of its own branches have done. */
+        public boolean isVisibleTo(ApiKey key) {
+            return key.parent().isPresent()
+                    ? branchKey.equals(Optional.of(key.parent().get().id() + "/" + key.name()))
+                    : key.tenantId().isEmpty() || key.tenantId().equals(tenantId);
+        }
+    }
 
     /** @param database the names of a tenant and of one of its databases */
     public record Filter(
@@ -39,7 +47,7 @@ public final class OperationRows {
      * only cut off, its next report corrects that. No runner could report while the catalog was down.
      */
     private static final String SHOWN = """
-            (SELECT o.id, kind, tenant_id, tenant, database_id, database, target, losses, started_at,
+            (SELECT o.id, kind, branch_key, tenant_id, tenant, database_id, database, target, losses, started_at,
                     CASE WHEN silent THEN 'failed' ELSE state END AS state,
                     CASE WHEN NOT silent THEN progress END AS progress,
                     CASE WHEN silent THEN heard_at ELSE ended_at END AS ended_at,
@@ -52,9 +60,10 @@ public final class OperationRows {
     /** A late report neither restarts an operation nor begins one for a database that is gone. */
     private static final String PROJECT = """
             INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
-                progress, error, losses, started_at, ended_at, sequence)
+                progress, error, losses, started_at, ended_at, sequence, branch_key)
             SELECT id, kind, state, (SELECT t.id FROM catalog.tenant t WHERE t.name = tenant), tenant, database_id, database,
-                   target, progress, error, losses, started_at, ended_at, ?
+                   target, progress, error, losses, started_at, ended_at, ?,
+                   (SELECT parent_id || '/' || key_name FROM catalog.key_branch b WHERE b.database_id = reported.database_id)
             FROM jsonb_populate_recordset(NULL::catalog.operation, ?::jsonb) reported
             WHERE state <> 'running' OR EXISTS (SELECT FROM catalog.database d WHERE d.id = database_id)
             ON CONFLICT (id) DO UPDATE SET state = excluded.state, progress = excluded.progress, error = excluded.error,
@@ -228,7 +237,8 @@ public final class OperationRows {
                         List.of(DatabaseRows.read(row.getString("losses"), Loss[].class)),
                         row.getTimestamp("started_at").toInstant(),
                         Optional.ofNullable(row.getTimestamp("ended_at")).map(Timestamp::toInstant)),
-                text(row, "tenant_id"));
+                text(row, "tenant_id"),
+                text(row, "branch_key"));
     }
 
     private static Optional<String> text(ResultSet row, String column) throws SQLException {

@@ -56,7 +56,8 @@ final class ActivityRoutes {
     /** Returns the names of the tenant and the database in the query parameter {@code database}. */
     static Optional<List<String>> database(ApiRequest request) {
         Optional<List<String>> database = request.query("database").map(text -> List.of(text.split("/", -1)));
-        if (database.filter(parts -> parts.size() != 2).isPresent()) {
+        if (database.filter(parts -> parts.size() != 2 || String.join("", parts).contains("\0"))
+                .isPresent()) {
             throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
         }
         return database;

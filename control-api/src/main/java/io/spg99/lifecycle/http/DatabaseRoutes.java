@@ -74,7 +74,7 @@ final class DatabaseRoutes {
     private final CredentialRoutes credentials;
     private final KeyedSerializer changes = new KeyedSerializer();
 
-    DatabaseRoutes(ApiServices services, ApiSettings settings) {
+    DatabaseRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
         this.services = services;
         this.catalog = services.catalog();
         this.databases = services.databases();
@@ -82,7 +82,7 @@ final class DatabaseRoutes {
         this.answers = new DatabaseAnswers(services);
         this.fields = new SettingFields(services, settings);
         this.sources = new Sources(services);
-        this.builds = new BuildField(services);
+        this.builds = new BuildField(services, sql);
         this.groups = new GroupRoutes(services);
         this.credentials = new CredentialRoutes(services, settings);
     }
@@ -331,7 +331,7 @@ final class DatabaseRoutes {
                             SettingsTag.check(request, view, allowed);
                             before.set(allowed);
                             return BuildField.wanted(request, view)
-                                    .map(build -> builds.move(found.row(), build))
+                                    .map(build -> builds.move(request, found, view, build))
                                     .orElseGet(() -> changeSettings(request, view, allowed))
                                     .thenCompose(reply -> wanted.isPresent()
                                                     && (reply instanceof DatabaseReply.Accepted

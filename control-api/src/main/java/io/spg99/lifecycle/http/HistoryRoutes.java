@@ -33,8 +33,15 @@ final class HistoryRoutes {
 
     private static final String AT = "at";
     private static final String OPERATION = "operation";
-    private static final Map<String, Action> OPERATIONS =
-            Map.of("restore", Action.RESTORE, "reset", Action.RESET, "build_change", Action.BUILD_CHANGE);
+    private static final Map<String, Action> OPERATIONS = Map.of(
+            "restore",
+            Action.RESTORE,
+            "reset",
+            Action.RESET,
+            "build_change",
+            Action.BUILD_CHANGE,
+            "logical_replication_off",
+            Action.LOGICAL_REPLICATION_OFF);
 
     private final ApiServices services;
     private final Catalog catalog;
@@ -88,10 +95,11 @@ final class HistoryRoutes {
                 .thenCompose(found -> services.databases().describe(found.id()).thenApply(reply -> {
                     Action action = Optional.ofNullable(
                                     OPERATIONS.get(request.query(OPERATION).orElse("restore")))
-                            .orElseThrow(() -> ApiError.badField(
-                                    OPERATION,
-                                    "query parameter \"" + OPERATION
-                                            + "\" must be one of restore, reset, build_change"));
+                            .orElseThrow(
+                                    () -> ApiError.badField(
+                                            OPERATION,
+                                            "query parameter \"" + OPERATION
+                                                    + "\" must be one of restore, reset, build_change, logical_replication_off"));
                     ReadersView readers = (reply instanceof DatabaseReply.Described described
                                     ? described.view()
                                     : found.row().shown())

@@ -12,7 +12,6 @@ import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -75,23 +74,9 @@ final class OperationRoutes {
     private CompletionStage<HttpResponse> show(ApiRequest request) {
         return drains.refresh()
                 .thenCompose(done -> catalog.operations().find(request.path("operation")))
-                .thenApply(row -> row.orElseThrow(OperationRoutes::notFound))
-                .thenCompose(row -> isVisible(request.key(), row).thenApply(visible -> {
-                    if (!visible) {
-                        throw notFound();
-                    }
-                    return Responses.json(StatusCodes.OK, json(request.key(), row.operation()));
-                }));
-    }
-
-    private CompletionStage<Boolean> isVisible(ApiKey key, OperationRows.Row row) {
-        boolean ofItsTenant = key.tenantId().isEmpty() || key.tenantId().equals(row.tenantId());
-        return ofItsTenant && key.isBranchKey()
-                ? catalog.keyBranches()
-                        .find(row.operation().databaseId().orElse(""))
-                        .thenApply(branch ->
-                                branch.filter(found -> found.belongsTo(key)).isPresent())
-                : CompletableFuture.completedStage(ofItsTenant);
+                .thenApply(row ->
+                        row.filter(found -> found.isVisibleTo(request.key())).orElseThrow(OperationRoutes::notFound))
+                .thenApply(row -> Responses.json(StatusCodes.OK, json(request.key(), row.operation())));
     }
 
     /** The error of a table restore can quote rows, so it needs the rights of a table restore. */
@@ -99,7 +84,7 @@ final class OperationRoutes {
         ObjectNode json = Json.MAPPER.valueToTree(operation);
         boolean hidden = operation.kind() == Kind.TABLE_RESTORE
                 && operation.error().isPresent()
-                && (key.isBranchKey() || !key.may(Permission.CAN_CREATE_DB));
+                && !key.may(Permission.CAN_CREATE_DB);
         return hidden ? json.put("error", "this API key may not restore tables, so it cannot read the cause") : json;
     }
 

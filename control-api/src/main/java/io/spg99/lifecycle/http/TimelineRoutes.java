@@ -28,10 +28,10 @@ final class TimelineRoutes {
     private final Optional<UnknownTimelines> timelines;
     private final DatabaseRoutes databases;
 
-    TimelineRoutes(ApiServices services, ApiSettings settings) {
+    TimelineRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
         this.catalog = services.catalog();
         this.timelines = services.unknownTimelines();
-        this.databases = new DatabaseRoutes(services, settings);
+        this.databases = new DatabaseRoutes(services, settings, sql);
     }
 
     List<Route> routes() {

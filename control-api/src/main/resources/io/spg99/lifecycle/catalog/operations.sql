@@ -20,6 +20,8 @@ BEGIN
         progress     text,
         error        text,
         losses       jsonb       NOT NULL DEFAULT '[]',
+        -- The parent's ID and the name of the branch key that has created the database, which may be deleted since.
+        branch_key   text,
         -- The status of a table restore, as its own route shows it.
         details      jsonb,
         started_at   timestamptz NOT NULL DEFAULT now(),

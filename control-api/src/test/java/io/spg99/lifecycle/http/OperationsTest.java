@@ -180,7 +180,16 @@ class OperationsTest {
         TestApi branchKey = API.with(API.post("/v2/keys", "{\"name\":\"ci\",\"tenant\":\"own\",\"database\":\"shop\"}")
                 .text("secret"));
 
-        assertEquals(List.of("c1"), tenant.get("/v2/operations").json().findValuesAsText("id"));
+        DatabaseSpec branch = ((FakeDatabases) SERVICES.databases())
+                .spec(branchKey
+                        .post("/v2/tenants/own/dbs", "{\"name\":\"pr\",\"from\":{\"database\":\"shop\"}}")
+                        .text("id"));
+        report(branch, 5, Optional.empty(), restore(branch, "c3"));
+        await(SERVICES.catalog().databases().remove(branch.databaseId()));
+
+        assertEquals("cancelled", branchKey.get("/v2/operations/c3").text("state"));
+        assertEquals(400, API.get("/v2/operations?database=own/%00").status());
+        assertEquals(List.of("c3", "c1"), tenant.get("/v2/operations").json().findValuesAsText("id"));
         assertEquals("0", tenant.get("/v2/operations?database=other/shop").text("total"));
         assertEquals(
                 List.of(200, 404, 404, 403, 400),

@@ -5,7 +5,9 @@ import io.spg99.gateway.login.PoolMode;
 import java.nio.file.Path;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 
-/** A Gateway in a process of its own, whose databases never wake. Ends with its standard input. */
+/** A Gateway in a process of its own, whose databases never wake. It accepts a login together with the notice of the wake,
+ * so that comes at once. It ends with its standard input.
+ */
 final class GatewayProcess {
 
     /** Followed by the port. */
@@ -18,7 +20,7 @@ final class GatewayProcess {
         GatewayCertificates certificates = GatewayCertificates.issue(Path.of(arguments[0]));
         GatewayServer server = GatewayServer.start(
                         ActorTestKit.create().system(),
-                        GatewayFixture.settings(certificates, "wake-timeout = 10m, wake-notice-after = 10m"),
+                        GatewayFixture.settings(certificates, "wake-timeout = 10m, wake-notice-after = 1ms"),
                         GatewayFixture.oneTenant(PoolMode.TRANSACTION),
                         (database, command) -> {},
                         new SimpleMeterRegistry())

@@ -92,6 +92,7 @@ import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
@@ -226,7 +227,18 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             implements HistoryRequest, LifecycleMessage {}
 
     /** See {@link Histories#restore}. */
-    public record Restore(Copy from, ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
+    public record Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {
+
+        public Restore {
+            // An earlier release sends no list.
+            extensions = List.copyOf(Objects.requireNonNullElse(extensions, List.of()));
+        }
+
+        public Restore(Copy from, ActorRef<DatabaseReply> replyTo) {
+            this(from, List.of(), replyTo);
+        }
+    }
 
     /** See {@link Histories#move}. */
     public record ChangeGroup(GroupMove move, ActorRef<DatabaseReply> replyTo)
@@ -733,7 +745,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case BOOTING, READY, STOPPING ->
                 persist(
                                 database,
-                                "recovered without a writer",
+                                "the node that ran the database was lost",
                                 stopping.generationEnded(database, false, "the actor that owned the writer was lost"))
                         .thenRun((DatabaseState state) -> stopping.onStopped())
                         .thenUnstashAll();

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.wal.Lsn;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,6 +29,11 @@ public interface Histories {
      * takes long, with a view that says {@code restoring}. A restore that fails is a conflict, and changes nothing.
      */
     CompletionStage<DatabaseReply> restore(String databaseId, Copy from);
+
+    /** The same for a change of build, which is refused at once if the new build lacks one of these extensions. */
+    default CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
+        return restore(databaseId, from);
+    }
 
     /** Moves the database to another Safekeeper group. It is answered like {@link #restore}. */
     default CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -193,7 +194,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
-        return ask(databaseId, replyTo -> new Database.Restore(from, replyTo), createTimeout);
+        return restore(databaseId, from, List.of());
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> restore(String databaseId, Copy from, List<String> extensions) {
+        return ask(databaseId, replyTo -> new Database.Restore(from, extensions, replyTo), createTimeout);
     }
 
     @Override

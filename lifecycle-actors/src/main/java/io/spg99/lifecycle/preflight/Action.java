@@ -19,7 +19,9 @@ public enum Action {
     /** The database continues from the bucket, because its Safekeepers are lost. */
     RECOVERY,
     /** A rename keeps the timeline, but it ends the writer. */
-    RENAME;
+    RENAME,
+    /** The next writer has no replication slots. */
+    LOGICAL_REPLICATION_OFF;
 
     boolean replacesTimeline() {
         return this == RESTORE || this == RESET || this == BUILD_CHANGE || this == MOVE || this == RECOVERY;

@@ -49,6 +49,11 @@ public sealed interface Fact {
     /** @param holder the kind of node, such as "compute node" */
     record MissingBuild(String build, String holder, Set<String> others) implements Fact {}
 
+    /** The database has an extension that this build lacks. */
+    record MissingExtension(String name, String build) implements Fact {}
+
+    record PreparedTransaction(String name) implements Fact {}
+
     /** The database's own group has fewer than two Safekeepers. */
     record GroupDown(SafekeeperGroup group) implements Fact {}
 

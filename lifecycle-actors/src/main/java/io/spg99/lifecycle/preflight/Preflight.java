@@ -3,6 +3,7 @@ package io.spg99.lifecycle.preflight;
 import static io.spg99.lifecycle.preflight.Action.BRANCH;
 import static io.spg99.lifecycle.preflight.Action.BUILD_CHANGE;
 import static io.spg99.lifecycle.preflight.Action.DIFF;
+import static io.spg99.lifecycle.preflight.Action.LOGICAL_REPLICATION_OFF;
 import static io.spg99.lifecycle.preflight.Action.MOVE;
 import static io.spg99.lifecycle.preflight.Action.RECOVERY;
 import static io.spg99.lifecycle.preflight.Action.RESET;
@@ -84,6 +85,23 @@ public final class Preflight {
                                         missing.holder(),
                                         missing.build(),
                                         String.join(", ", new TreeSet<>(missing.others()))));
+            case Fact.MissingExtension missing ->
+                when(
+                        is(BUILD_CHANGE),
+                        Kind.CONFLICT,
+                        "the build %s lacks extensions that the database uses (%s): drop them first"
+                                .formatted(
+                                        missing.build(),
+                                        String.join(
+                                                ", ",
+                                                names(Fact.MissingExtension.class, Fact.MissingExtension::name))));
+            case Fact.PreparedTransaction prepared ->
+                when(
+                        is(BUILD_CHANGE),
+                        Kind.CONFLICT,
+                        "prepared transactions would block the rebuilding of indexes (%s): end them first"
+                                .formatted(String.join(
+                                        ", ", names(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name))));
             case Fact.GroupDown down -> when(is(MOVE), Kind.CONFLICT, groupDown(down.group()));
             case Fact.OtherGroup other ->
                 when(
@@ -183,7 +201,7 @@ public final class Preflight {
 
     private List<Loss> losses() {
         List<Loss> losses = new ArrayList<>();
-        if (is(RESTORE, RESET, BUILD_CHANGE, RECOVERY)) {
+        if (is(RESTORE, RESET, BUILD_CHANGE, RECOVERY, LOGICAL_REPLICATION_OFF)) {
             add(
                     losses,
                     "slot",

@@ -722,13 +722,23 @@ class DatabaseHistoryTest {
                 .endsWith("the bucket is away"));
 
         histories.bucketAway = false;
-        histories.builds = Optional.of(Set.of("17-other"));
+        histories.builds = Optional.of(Map.of("17-other", Set.of()));
         world.database.tell(
                 new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
         assertTrue(world.replies
                 .expectMessageClass(DatabaseReply.Conflict.class)
                 .message()
                 .contains("no Pageserver of this database has the build bundled"));
+
+        histories.builds = Optional.of(Map.of("bundled", Set.of("plpgsql")));
+        world.database.tell(new Database.Restore(
+                new Copy(Samples.SOURCE, true, Optional.of("bundled")),
+                List.of("plpgsql", "vector"),
+                world.replies.getRef()));
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .contains("that the database uses (vector)"));
 
         world.catalog.awaitOperation(Kind.MOVE, State.FAILED);
         world.catalog.awaitOperation(Kind.BUILD_CHANGE, State.FAILED);

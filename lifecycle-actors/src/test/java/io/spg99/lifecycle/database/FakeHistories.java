@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
@@ -37,7 +38,7 @@ final class FakeHistories implements TimelineHistories {
     volatile Optional<Lsn> earliest = Optional.empty();
 
     /** What a listing says about the Pageserver's builds. */
-    volatile Optional<Set<String>> builds = Optional.empty();
+    volatile Optional<Map<String, Set<String>>> builds = Optional.empty();
 
     volatile boolean bucketAway;
 

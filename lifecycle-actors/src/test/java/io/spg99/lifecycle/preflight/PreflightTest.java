@@ -74,6 +74,8 @@ class PreflightTest {
         assertEquals(ALL_BUT_RECOVERY, forbidden(new Fact.UnfinishedImport("shop")));
         assertEquals(
                 EnumSet.allOf(Action.class), forbidden(new Fact.MissingBuild("17-x", "Pageserver", Set.of("bundled"))));
+        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.MissingExtension("vector", "bundled")));
+        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.PreparedTransaction("open")));
         assertEquals(Set.of(TABLE_RESTORE, DIFF), forbidden(new Fact.FullPlan("the plan allows 2")));
         assertEquals(Set.of(RESTORE, RESET, BUILD_CHANGE, MOVE, RECOVERY), forbidden(new Fact.FullHistory(1000)));
     }
@@ -81,7 +83,9 @@ class PreflightTest {
     @Test
     void eachActionThatReplacesATimelineKeepsOrRefusesOrNamesWhatItLoses() {
         assertEquals(Set.of(MOVE), forbidden(new Fact.Slot("feed")));
-        assertEquals(Set.of(RESTORE, RESET, BUILD_CHANGE, RECOVERY), losing(new Fact.Slot("feed")));
+        assertEquals(
+                Set.of(RESTORE, RESET, BUILD_CHANGE, RECOVERY, Action.LOGICAL_REPLICATION_OFF),
+                losing(new Fact.Slot("feed")));
         assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.Subscription("orders")));
         assertEquals(Set.of(RESTORE, RESET, RECOVERY), losing(new Fact.Subscription("orders")));
         assertEquals(Set.of(RESTORE, RESET), losing(new Fact.MissingLogin("reader")));

@@ -3,6 +3,7 @@ package io.spg99.storage.history;
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.wal.Lsn;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -33,9 +34,10 @@ public sealed interface HistoryAnswer extends StorageMessage {
      * @param more older notable commits were left out
      * @param earliest a cut at a lower LSN lacks a commit from before the time that was asked for; a Pageserver of an
      *     earlier release does not send it
-     * @param builds the PostgreSQL builds with which this Pageserver can seal; an earlier release does not send them
+     * @param builds the PostgreSQL builds with which this Pageserver can seal, each with its extensions if they are
+     *     known; an earlier release does not send them
      */
-    record Listed(Commits commits, boolean more, Optional<Lsn> earliest, Optional<Set<String>> builds)
+    record Listed(Commits commits, boolean more, Optional<Lsn> earliest, Optional<Map<String, Set<String>>> builds)
             implements HistoryAnswer {
 
         public Listed(Commits commits, boolean more, Optional<Lsn> earliest) {

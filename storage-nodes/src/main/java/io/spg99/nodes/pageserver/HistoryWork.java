@@ -14,6 +14,7 @@ import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -37,8 +38,8 @@ public interface HistoryWork {
         return Optional.empty();
     }
 
-    /** Returns the names of the PostgreSQL builds with which seals can run. Empty means that they are not known. */
-    default Optional<Set<String>> builds() {
+    /** Returns the PostgreSQL builds with which seals can run, with their extensions. Empty means unknown. */
+    default Optional<Map<String, Set<String>>> builds() throws IOException {
         return Optional.empty();
     }
 

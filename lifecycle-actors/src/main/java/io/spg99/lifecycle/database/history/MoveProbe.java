@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Asks other nodes for what a move needs, because a move ends the writer before its seal. Its stages run outside the
@@ -28,28 +29,33 @@ final class MoveProbe {
 
     /**
      * @param build the build that the database moves to, if it changes
-     * @param asksPageserver false for a move that an earlier incarnation of the actor has begun, because the Pageserver
-     *     may then be starting too
+     * @param extensions those that the database is known to use. It is empty, and the Pageserver is not asked, for a move
+     *     that an earlier incarnation of the actor has begun, because the Pageserver may then be starting too
      */
     static CompletionStage<List<Fact>> facts(
-            DatabaseContext actor, Existing database, Optional<String> build, boolean asksPageserver) {
+            DatabaseContext actor, Existing database, Optional<String> build, Optional<List<String>> extensions) {
         CompletionStage<List<Fact>> computes = build.isEmpty()
                 ? CompletableFuture.completedStage(List.of())
                 : actor.services().timelines().builds().thenApply(builds -> missing(build, "compute node", builds));
         Instant now = actor.now();
-        return computes.thenCompose(facts -> facts.isEmpty() && asksPageserver
-                ? pageserver(actor, database.made(), build, now)
+        return computes.thenCompose(facts -> facts.isEmpty() && extensions.isPresent()
+                ? pageserver(actor, database.made(), build, extensions.get(), now)
                 : CompletableFuture.completedStage(facts));
     }
 
     /** A listing reads the bucket on the Pageserver that will make the seal. */
     private static CompletionStage<List<Fact>> pageserver(
-            DatabaseContext actor, Base base, Optional<String> build, Instant now) {
+            DatabaseContext actor, Base base, Optional<String> build, List<String> extensions, Instant now) {
         Optional<String> needed = build.or(() -> ImageKeys.buildOf(base.image()));
         return actor.histories()
                 .commits(base.timeline(), now, Optional.empty(), 1)
                 .thenApply(listed -> listed.builds()
-                        .map(builds -> missing(needed, "Pageserver of this database", builds))
+                        .map(builds -> Stream.concat(
+                                        missing(needed, "Pageserver of this database", builds.keySet()).stream(),
+                                        build.stream()
+                                                .flatMap(name ->
+                                                        lacking(name, builds.getOrDefault(name, Set.of()), extensions)))
+                                .toList())
                         .orElse(List.of()))
                 .exceptionally(failure -> away(Outcome.why(Outcome.of(null, failure))))
                 .toCompletableFuture()
@@ -65,6 +71,13 @@ final class MoveProbe {
                 .<Fact>map(name -> new Fact.MissingBuild(name, holder, builds))
                 .stream()
                 .toList();
+    }
+
+    /** @param available empty if the build's extensions are not known */
+    private static Stream<Fact> lacking(String build, Set<String> available, List<String> used) {
+        return used.stream()
+                .filter(name -> !available.isEmpty() && !available.contains(name))
+                .map(name -> new Fact.MissingExtension(name, build));
     }
 
     private static List<Fact> away(String reason) {

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.preflight.Action;
 
 /**
  * Facts about a move, which is a {@link Restoration} that must keep every commit. A database moves to another
@@ -18,11 +19,11 @@ final class Moves {
     }
 
     /** Names a restore or a move for users. */
-    static String describe(Copy copy) {
+    static String describe(Existing database, Copy copy) {
         return copy.build()
                 .map(build -> "move to the build " + build)
                 .or(() -> copy.groupMove().map(move -> "move to Safekeeper group " + move.to()))
-                .orElse("restore");
+                .orElse(Action.of(copy, database.spec().databaseId()) == Action.RESET ? "reset" : "restore");
     }
 
     /** Returns true if the request has nothing to add: the database is in that group, or on its way out of this one. */

@@ -109,8 +109,8 @@ public final class Restoration {
     /** A move has ended a writer, so the database wakes again afterwards, also without a client. */
     private boolean wakesAfterwards;
 
-    /** This incarnation of the actor has accepted the request. */
-    private boolean begunHere;
+    /** The extensions that the request has named. It is empty unless this incarnation of the actor has accepted it. */
+    private Optional<List<String>> extensions = Optional.empty();
 
     private Optional<ActorRef<DatabaseReply>> caller = Optional.empty();
 
@@ -170,7 +170,7 @@ public final class Restoration {
         Copy from = asked.build()
                 .map(build -> SealPlans.move(database, build))
                 .orElseGet(() -> PreparedResets.complete(database.spec(), asked));
-        return start(from, database.spec().timeline().group(), restore.replyTo());
+        return start(database, from, database.spec().timeline().group(), restore.extensions(), restore.replyTo());
     }
 
     public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
@@ -182,7 +182,8 @@ public final class Restoration {
         }
         return checks.ofMove(database, move)
                 .map(obstacle -> actor.reply(change.replyTo(), DatabaseReply.of(obstacle)))
-                .orElseGet(() -> start(SealPlans.move(database, move), move.to(), change.replyTo()));
+                .orElseGet(
+                        () -> start(database, SealPlans.move(database, move), move.to(), List.of(), change.replyTo()));
     }
 
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
@@ -197,13 +198,15 @@ public final class Restoration {
                         .losses());
     }
 
-    private Step.Go start(Copy from, SafekeeperGroup group, ActorRef<DatabaseReply> replyTo) {
+    private Step.Go start(
+            Existing database, Copy from, SafekeeperGroup group, List<String> used, ActorRef<DatabaseReply> replyTo) {
+        String what = Moves.describe(database, from);
         return Step.go(
-                Moves.describe(from) + " requested",
+                what + " requested",
                 state -> {
                     failures = 0;
-                    begunHere = true;
-                    actor.log().info("{} requested", Moves.describe(from));
+                    extensions = Optional.of(used);
+                    actor.log().info("{} requested", what);
                     noteLosses(state);
                     projection.project(state);
                     caller = Optional.of(replyTo);
@@ -250,7 +253,8 @@ public final class Restoration {
         } else {
             stage = new Checking(request.timeline());
             actor.pipe(
-                    () -> MoveProbe.facts(actor, database, request.build(), begunHere && failures == 0),
+                    () -> MoveProbe.facts(
+                            actor, database, request.build(), failures == 0 ? extensions : Optional.empty()),
                     outcome -> new HistoryEvent.MoveProbed(request.timeline(), outcome));
         }
     }
@@ -458,7 +462,8 @@ public final class Restoration {
     private Step.Go fail(Existing database, String cause) {
         boolean heldWakes = holdsWakes(database);
         end();
-        String what = running(database).map(Moves::describe).orElse("restore");
+        String what =
+                running(database).map(from -> Moves.describe(database, from)).orElse("restore");
         String reason = "the " + what + " has failed, and the database is unchanged: " + cause;
         return Step.go(
                 reason,

@@ -15,6 +15,8 @@ import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Preflight;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashSet;
@@ -127,9 +129,16 @@ final class StateOperations {
             case FREEZING, DRAINING -> "waiting for running transactions";
             default -> "switching to the new server";
         };
+        List<Fact> slots = logical
+                ? List.of()
+                : database.measures().slots().orElse(List.of()).stream()
+                        .<Fact>map(slot -> new Fact.Slot(slot.name()))
+                        .toList();
         return Optional.of(LongOperation.of(
                         handoffId(database), size.isPresent() ? Kind.RESIZE : sameSize, database.spec(), size, now)
-                .withProgress(Optional.of(progress)));
+                .withProgress(Optional.of(progress))
+                .withLosses(
+                        Preflight.check(Action.LOGICAL_REPLICATION_OFF, slots).losses()));
     }
 
     /** Returns the ID of the running or last handoff. */

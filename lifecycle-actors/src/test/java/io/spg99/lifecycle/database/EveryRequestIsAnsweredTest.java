@@ -269,6 +269,7 @@ class EveryRequestIsAnsweredTest {
                 Map.entry(Copy.class, new Copy(Samples.SOURCE, false)),
                 Map.entry(GroupMove.class, new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), false)),
                 Map.entry(Optional.class, Optional.empty()),
+                Map.entry(List.class, List.of()),
                 Map.entry(int.class, 10),
                 Map.entry(boolean.class, false));
         Class<?>[] fields = Stream.of(type.getRecordComponents())

@@ -290,9 +290,18 @@ public final class LocalObjectStore implements ObjectStore {
         }
         Path directory = path(prefix.substring(0, prefix.length() - 1));
         if (Files.isDirectory(directory)) {
-            FileTree.delete(directory);
-            DurableFiles.syncDirectory(parent(directory));
+            deleteTree(directory);
+            syncUnlessRemoved(parent(directory));
             removeIfEmpty(parent(directory));
+        }
+    }
+
+    /** Another caller may store an object meanwhile, which does not fail a deletion in S3 either. */
+    private static void deleteTree(Path directory) throws IOException {
+        try {
+            FileTree.delete(directory);
+        } catch (DirectoryNotEmptyException e) {
+            FileTree.delete(directory);
         }
     }
 

@@ -23,6 +23,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,6 +79,23 @@ class LocalObjectStoreTest {
 
         assertEquals(List.of("timelines/ab/layers/x"), store.list(""));
         assertFalse(Files.exists(directory.resolve("store/timelines/a")));
+    }
+
+    @Test
+    void givenTwoCallers_whenTheyDeleteATimelineAtOnce_thenNeitherFails() throws Exception {
+        for (int round = 0; round < 50; round++) {
+            store.putIfAbsent("timelines/a/layers/x", new byte[] {1});
+            FutureTask<Boolean> part = new FutureTask<>(() -> {
+                store.deleteAll("timelines/a/layers/");
+                return true;
+            });
+            Thread.ofPlatform().start(part);
+
+            store.deleteAll("timelines/a/");
+
+            assertTrue(part.get());
+            assertEquals(List.of(), store.list(""));
+        }
     }
 
     @Test

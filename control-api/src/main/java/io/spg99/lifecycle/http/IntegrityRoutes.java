@@ -99,8 +99,8 @@ final class IntegrityRoutes {
                                 .orElse("idle"))
                 .put("checked_at", row.checkedAt().map(Instant::toString).orElse(null))
                 .put("checked_by", row.checkedBy().map(Mode::word).orElse(null))
-                .put("last_error", row.error().orElse(null))
-                .put(OperationRoutes.FIELD, row.operationId().orElse(null));
+                .put("last_error", row.error().orElse(null));
+        row.operationId().ifPresent(id -> json.put(OperationRoutes.FIELD, id));
         return json.setAll(Json.MAPPER.<ObjectNode>valueToTree(row.report().orElse(NO_REPORT)));
     }
 }

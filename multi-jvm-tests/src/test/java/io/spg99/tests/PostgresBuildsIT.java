@@ -330,7 +330,8 @@ class PostgresBuildsIT {
         } finally {
             Files.move(hidden, entry);
         }
-        awaitReplaced("preview");
+        // Each database refuses its clients until its own next attempt has found the build.
+        List.of("search", "preview", "last").forEach(PostgresBuildsIT::awaitReplaced);
 
         assertHasVectors("search", "preview");
         for (String database : List.of("search", "preview", "last")) {

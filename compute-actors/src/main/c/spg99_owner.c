@@ -16,7 +16,8 @@
  *    attributes.c      lets the owner give BYPASSRLS and CREATEDB to its roles
  *    restore.c         accepts statements of dumps that need a superuser but give the owner no new rights
  *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
- *    sources.c         limits where subscriptions connect to
+ *    sources.c         limits where subscriptions and foreign servers connect to
+ *    foreign_servers.c passes the connections of dblink and postgres_fdw to sources.c
  *    replication.c     lets the owner publish all tables, and refuses slots where logical replication is off
  *    unlogged.c        logs the tables and sequences that are declared UNLOGGED
  *    init_forks.c      keeps really unlogged sequences and indexes usable in the next server

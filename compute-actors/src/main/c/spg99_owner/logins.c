@@ -22,9 +22,6 @@
 #define CHANGES "spg99_logins.%d.%lld%09ld"
 #define INCOMPLETE "spg99_incomplete_logins.%d"
 
-/* This variable is set in the server that prepares a branch. Its seal reads all logins at the end. */
-#define NO_AGENT "SPG99_NO_AGENT"
-
 /* So many logins fit into one message between nodes. After more changes the agent compares all logins. */
 #define MAX_NAMES 256
 

@@ -10,6 +10,9 @@
 #define PLATFORM "spg99_"
 #define AGENT "spg99_agent"
 
+/* This variable is set in the server that prepares a branch. Its seal reads all logins at the end. */
+#define NO_AGENT "SPG99_NO_AGENT"
+
 #define TURN_ON_LOGICAL                                                                                                \
     "Turn on the database's setting logical_replication. A running database applies it within seconds."
 
@@ -124,6 +127,25 @@ bool publish_for_owner(Utility *utility);
 
 /* From now on, this process checks each connection of a subscription. Call it after libpqwalreceiver is loaded. */
 void check_sources(void);
+
+/* The names of SourcePolicy.Purpose. */
+#define FOR_SUBSCRIPTION "SUBSCRIPTION"
+#define FOR_FOREIGN_SERVER "FOREIGN_SERVER"
+
+#define MALFORMED_CONNINFO "the connection string is malformed or has an unknown option"
+
+/* Returns the connection string that libpq may use, or NULL with a reason. */
+char *check_source(const char *purpose, const char *conninfo, char **reason);
+
+/* Whether libpq is being called with a string that was checked for a subscription. */
+bool is_subscription_connecting(void);
+
+/* Returns libpq's own function, also if this library has one of that name. The caller's extension has loaded libpq. */
+void *libpq_function(const char *name);
+
+/* These append to a connection string, where the last value counts. The second returns NULL if more is malformed. */
+char *with_option(const char *conninfo, const char *keyword, const char *value);
+const char *with_options_of(const char *conninfo, const char *more);
 
 /*** unlogged.c ***/
 

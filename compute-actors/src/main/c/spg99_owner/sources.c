@@ -1,8 +1,8 @@
 /*
- * Limits where a subscription connects to. Each connection of a statement or a worker goes through walrcv_connect,
- * which this file wraps.
+ * Limits where a server connects to. Each connection of a subscription's statement or worker goes through
+ * walrcv_connect, which this file wraps. foreign_servers.c brings the connections of dblink and postgres_fdw here.
  *
- * The agent decides, because it knows the operator's setting and the platform's ports. It also resolves the host names.
+ * The agent decides, because it knows the operator's settings and the platform's ports. It also resolves the host names.
  * libpq gets the checked addresses as hostaddr, so it never resolves a name again. SourceService.java is the other side
  * and describes the messages.
  *
@@ -10,6 +10,7 @@
  */
 #include <dlfcn.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -24,7 +25,7 @@
 /* Without these, libpq would offer the certificate or the Kerberos ticket of the operating system's user. */
 #define NO_CREDENTIALS "sslcertmode=disable gssencmode=disable"
 
-/* libpq's PQconninfoOption. The library is loaded only when it is needed, so its functions are looked up. */
+/* libpq's PQconninfoOption. */
 typedef struct
 {
     char *keyword;
@@ -49,19 +50,75 @@ static const char *const allowed_options[] = {
     "options", "password", "require_auth", "ssl_max_protocol_version", "ssl_min_protocol_version", "sslcompression",
     "sslmode", "sslnegotiation", "sslsni", "target_session_attrs", "tcp_user_timeout", "user"};
 
+/* The arguments and the result of walrcv_connect. */
+typedef struct
+{
+    const char *conninfo;
+    bool replication;
+    bool logical;
+    bool must_use_password;
+    const char *name;
+    char **reason;
+    WalReceiverConn *connection;
+} Attempt;
+
 static WalReceiverFunctionsType original;
 static WalReceiverFunctionsType checked;
+static bool subscription_connects;
+
+/*** The check ***/
+
+void *
+libpq_function(const char *name)
+{
+    static void *libpq;
+
+    if (libpq == NULL)
+        libpq = dlopen("libpq.so.5", RTLD_LAZY | RTLD_NOLOAD);
+    if (libpq == NULL && errstart(ERROR, NULL))
+    {
+        errcode(ERRCODE_FEATURE_NOT_SUPPORTED);
+        errmsg_internal("this build of PostgreSQL cannot connect to other servers, because it does not use libpq.so.5");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+    return dlsym(libpq, name);
+}
+
+/* Returns NULL if the string is malformed. */
+static Option *
+parse(const char *conninfo)
+{
+    Option *(*function)(const char *, char **) = libpq_function("PQconninfoParse");
+
+    return function(conninfo, NULL);
+}
+
+static void
+release(Option *options)
+{
+    void (*function)(Option *) = libpq_function("PQconninfoFree");
+
+    function(options);
+}
 
 static bool
-is_allowed(const Option *option)
+is_allowed(const char *purpose, const Option *option)
 {
+    if (strcmp(purpose, FOR_FOREIGN_SERVER) == 0)
+    {
+        /* NO_CREDENTIALS overrides these two, which must not drop a requirement in silence. */
+        if (strcmp(option->keyword, "gssencmode") == 0 || strcmp(option->keyword, "sslcertmode") == 0)
+            return strcmp(option->value, "require") != 0;
+        if (strcmp(option->keyword, "replication") == 0)
+            return true;
+    }
     for (size_t i = 0; i < LENGTH(allowed_options); i++)
         if (strcmp(option->keyword, allowed_options[i]) == 0)
             return true;
     return strcmp(option->keyword, "sslrootcert") == 0 && strcmp(option->value, "system") == 0;
 }
 
-static char *
+char *
 with_option(const char *conninfo, const char *keyword, const char *value)
 {
     char *escaped = palloc(2 * strlen(value) + 1);
@@ -77,18 +134,30 @@ with_option(const char *conninfo, const char *keyword, const char *value)
     return psprintf("%s %s='%s'", conninfo, keyword, escaped);
 }
 
+const char *
+with_options_of(const char *conninfo, const char *more)
+{
+    Option *options = parse(more);
+
+    if (options == NULL)
+        return NULL;
+    for (const Option *option = options; option->keyword != NULL; option++)
+        if (option->value != NULL)
+            conninfo = with_option(conninfo, option->keyword, option->value);
+    release(options);
+    return conninfo;
+}
+
 /* Returns the options other than the place, or NULL with a reason. */
 static char *
-split(const char *conninfo, Place *place, char **reason)
+split(const char *purpose, const char *conninfo, Place *place, char **reason)
 {
-    Option *(*parse)(const char *, char **) = dlsym(RTLD_DEFAULT, "PQconninfoParse");
-    void (*release)(Option *) = dlsym(RTLD_DEFAULT, "PQconninfoFree");
-    Option *options = parse != NULL && release != NULL ? parse(conninfo, NULL) : NULL;
+    Option *options = parse(conninfo);
     char *others = "";
 
     if (options == NULL)
     {
-        *reason = pstrdup("the connection string is malformed or has an unknown option");
+        *reason = pstrdup(MALFORMED_CONNINFO);
         return NULL;
     }
     for (const Option *option = options; others != NULL && option->keyword != NULL; option++)
@@ -101,12 +170,13 @@ split(const char *conninfo, Place *place, char **reason)
             place->hostaddr = pstrdup(option->value);
         else if (strcmp(option->keyword, "port") == 0)
             place->port = pstrdup(option->value);
-        else if (is_allowed(option))
+        else if (is_allowed(purpose, option))
             others = with_option(others, option->keyword, option->value);
         else
         {
-            *reason = psprintf("the connection option %s is not available; of the options that name a file, only "
-                               "sslrootcert=system is",
+            *reason = psprintf("the connection option %s is not available, because a connection may not use the "
+                               "server's files or credentials; leave it out, log in with a password, and verify "
+                               "certificates with sslrootcert=system",
                                option->keyword);
             others = NULL;
         }
@@ -150,7 +220,7 @@ next_field(const char *field)
 
 /* Replaces the place by the agent's, which has an address for each host. Returns false with a reason if it refuses. */
 static bool
-ask_agent(Place *place, char **reason)
+ask_agent(const char *purpose, Place *place, char **reason)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = AGENT_SOCKET};
     struct timeval limit = {.tv_sec = ANSWER_SECONDS};
@@ -159,7 +229,7 @@ ask_agent(Place *place, char **reason)
     int agent = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool answered = agent >= 0 && setsockopt(agent, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) == 0 &&
                     setsockopt(agent, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) == 0 &&
-                    connect(agent, (struct sockaddr *) &address, sizeof(address)) == 0 &&
+                    connect(agent, (struct sockaddr *) &address, sizeof(address)) == 0 && send_field(agent, purpose) &&
                     send_field(agent, place->host) && send_field(agent, place->hostaddr) &&
                     send_field(agent, place->port) && shutdown(agent, SHUT_WR) == 0 && receive_answer(agent, answer);
 
@@ -170,33 +240,64 @@ ask_agent(Place *place, char **reason)
     place->port = next_field(place->hostaddr);
     if (answered && answer[0] == '\0' && place->hostaddr[0] != '\0')
         return true;
-    *reason = answered ? answer : pstrdup("the platform could not check the source's address; try again");
+    *reason = answered ? answer : pstrdup("the platform could not check the address; try again");
     return false;
 }
 
-/* Returns the connection string that libpq may use, or NULL with a reason. */
-static char *
-check(const char *conninfo, char **reason)
+char *
+check_source(const char *purpose, const char *conninfo, char **reason)
 {
     Place place = {"", "", ""};
-    char *result = split(conninfo, &place, reason);
+    char *result;
 
-    if (result == NULL || !ask_agent(&place, reason))
+    if (getenv(NO_AGENT) != NULL)
+    {
+        *reason = pstrdup("a script that prepares a branch cannot connect to other servers; do that in the branch");
+        return NULL;
+    }
+    result = split(purpose, conninfo, &place, reason);
+    if (result == NULL || !ask_agent(purpose, &place, reason))
         return NULL;
     result = with_option(result, "host", place.host);
     result = with_option(result, "hostaddr", place.hostaddr);
     return psprintf("%s %s", with_option(result, "port", place.port), NO_CREDENTIALS);
 }
 
+/*** Subscriptions ***/
+
+bool
+is_subscription_connecting(void)
+{
+    return subscription_connects;
+}
+
+static void
+begin_attempt(void *argument)
+{
+    Attempt *attempt = argument;
+
+    subscription_connects = true;
+    attempt->connection = original.walrcv_connect(attempt->conninfo, attempt->replication, attempt->logical,
+                                                  attempt->must_use_password, attempt->name, attempt->reason);
+}
+
+static void
+end_attempt(void *unused)
+{
+    (void) unused;
+    subscription_connects = false;
+}
+
 static WalReceiverConn *
 checked_connect(const char *conninfo, bool replication, bool logical, bool must_use_password, const char *name,
                 char **reason)
 {
-    const char *allowed = check(conninfo, reason);
+    const char *allowed = check_source(FOR_SUBSCRIPTION, conninfo, reason);
+    Attempt attempt = {allowed, replication, logical, must_use_password, name, reason, NULL};
 
-    if (allowed == NULL)
-        return NULL;
-    return original.walrcv_connect(allowed, replication, logical, must_use_password, name, reason);
+    if (allowed != NULL)
+        with_cleanup(begin_attempt, &attempt, end_attempt, NULL);
+    return attempt.connection;
 }
 
 /* CREATE and ALTER SUBSCRIPTION call this before they store a connection string. */
@@ -205,7 +306,7 @@ checked_conninfo(const char *conninfo, bool must_use_password)
 {
     char *reason;
 
-    if (check(conninfo, &reason) == NULL && errstart(ERROR, NULL))
+    if (check_source(FOR_SUBSCRIPTION, conninfo, &reason) == NULL && errstart(ERROR, NULL))
     {
         errcode(ERRCODE_INSUFFICIENT_PRIVILEGE);
         errmsg_internal("a subscription cannot use this source: %s", reason);

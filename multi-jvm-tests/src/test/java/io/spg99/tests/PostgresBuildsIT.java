@@ -195,6 +195,31 @@ class PostgresBuildsIT {
                 WHERE datname = current_database()"""));
     }
 
+    /** This build links its extensions in another way than the bundled one. */
+    @Test
+    void givenTheAddedBuild_whenItConnectsToOtherServers_thenOnlyAllowedAddressesWork() throws Exception {
+        create("{\"name\":\"linked\"}");
+        assertEquals(added, buildOf("linked"));
+        sql("linked", """
+                CREATE EXTENSION dblink; CREATE EXTENSION postgres_fdw; CREATE TABLE near AS SELECT 7 AS n;
+                CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '%s', port '%s', dbname 'linked');
+                CREATE USER MAPPING FOR CURRENT_USER SERVER far OPTIONS (user '%s', password '%s');
+                CREATE FOREIGN TABLE far (n int) SERVER far OPTIONS (table_name 'near')
+                """.formatted(dev.get("gateway_host"), dev.get("gateway_port"), dev.user(), dev.password()));
+        List<String> queries = List.of("TABLE far", "SELECT * FROM dblink('far', 'TABLE near') remote (n int)");
+        for (String query : queries) {
+            assertEquals("7", sql("linked", query));
+        }
+
+        sql("linked", "ALTER SERVER far OPTIONS (SET host '%s')".formatted(directory));
+
+        for (String query : queries) {
+            assertContains(
+                    assertThrows(SQLException.class, () -> sql("linked", query)).toString(),
+                    "Unix sockets are not allowed");
+        }
+    }
+
     /** PostgreSQL 17.10 loses the init fork of a sequence that it has replayed just before a promotion. */
     @Test
     void givenAnUnloggedSequence_whenAHandoffACrashOrASealReplaysItsCreation_thenItWorks() throws Exception {

@@ -89,7 +89,7 @@ final class ComputeRole {
         this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
         lags.bindTo(node.resources().meters());
         this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
-        storage.compute().orElseThrow().allowSources(SubscriptionSources.policy(node.system()));
+        SourcePolicies.of(node.system()).forEach(storage.compute().orElseThrow()::allowSources);
         storage.compute().orElseThrow().reachSiblingsThrough(Siblings.client(node.system()));
         this.services = startServices();
     }

@@ -101,7 +101,7 @@ final class GenerationPart implements PartNode.Part {
             context.getSystem().systemActorOf(pageservers.follow(), "pageserver-directory", Props.empty());
             pages.follower()
                     .ifPresent(actor -> context.getSystem().systemActorOf(actor, "page-services", Props.empty()));
-            compute.allowSources(SubscriptionSources.policy(context.getSystem()));
+            SourcePolicies.of(context.getSystem()).forEach(compute::allowSources);
             compute.reachSiblingsThrough(Siblings.client(context.getSystem()));
             context.spawn(ReplicaHost.create(compute), "replica-host");
             return GenerationHost.create((spec, owner) -> ComputeGeneration.create(spec, compute, owner));

@@ -56,8 +56,11 @@ public final class SettingsFile {
 
     static final String EXTRA_NAMES = "spg99.tls.extra-names";
 
-    private static final Set<String> ADDRESS_LISTS =
-            Set.of("spg99.gateway.trusted-proxies", "spg99.gateway.admin-addresses", SourcePolicy.SETTING);
+    private static final Set<String> ADDRESS_LISTS = Set.of(
+            "spg99.gateway.trusted-proxies",
+            "spg99.gateway.admin-addresses",
+            SourcePolicy.SETTING,
+            SourcePolicy.Purpose.FOREIGN_SERVER.setting());
 
     private static final String IDLE_TIMEOUT = "spg99.lifecycle.default-idle-timeout";
 

@@ -179,7 +179,7 @@ public class ComputeNode implements AutoCloseable {
         }
     }
 
-    /** Subscriptions can connect to nothing before this is called, and never to this node's own servers. */
+    /** A server connects to nothing for the policy's purpose before this is called, and never to its neighbours. */
     public void allowSources(SourcePolicy policy) {
         sources.use(policy.andPlatform(isOwnServer));
     }

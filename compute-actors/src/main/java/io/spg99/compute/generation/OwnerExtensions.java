@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 
 /**
  * Extensions that the owner of a database may create though PostgreSQL has them for superusers only: their files say "trusted", as
- * those of hstore do, and give him what they keep from others. None reads files of the server or runs programs there. What is
- * dblink's and postgres_fdw's way into the machine is closed by the library spg99_owner.
+ * those of hstore do, and give him what they keep from others. None reads files of the server or runs programs there. The library
+ * spg99_owner limits where dblink and postgres_fdw connect to.
  */
 final class OwnerExtensions {
 

@@ -2,6 +2,7 @@ package io.spg99.compute.source;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.compute.source.SourcePolicy.Purpose;
 import io.spg99.compute.source.SourcePolicy.Source;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.socket.UnixSocket;
@@ -15,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -23,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the PostgreSQL processes of a node, which ask before each connection of a subscription. The other side is
+ * Answers the PostgreSQL processes of a node, which ask before each connection to another server. The other side is
  * {@code spg99_owner/sources.c}. A connection to the Unix socket carries one question. Each field ends with a zero
  * byte.
  *
  * <pre>
- * question  host, hostaddr, port      as in the connection string
+ * question  purpose, host, hostaddr, port  the last three as in the connection string
  * refusal   the reason
- * consent   "", host, hostaddr, port  lists of the same length, with the addresses that libpq may try
+ * consent   "", host, hostaddr, port       lists of the same length, with the addresses that libpq may try
  * </pre>
  */
 public final class SourceService implements AutoCloseable {
@@ -47,9 +50,9 @@ public final class SourceService implements AutoCloseable {
     private final Path path;
     private final ServerSocketChannel server;
     private final Semaphore free = new Semaphore(AT_ONCE);
-    private volatile SourcePolicy policy = SourcePolicy.NONE;
+    private final Map<Purpose, SourcePolicy> policies = new ConcurrentHashMap<>();
 
-    /** Refuses every source until {@link #use} is called. */
+    /** Refuses every source until {@link #use} is called with a policy for its purpose. */
     public SourceService(Path path, OsUser user) throws IOException {
         this.path = path;
         removeSocket();
@@ -62,11 +65,11 @@ public final class SourceService implements AutoCloseable {
         if (!socket.equals(path)) {
             Files.createSymbolicLink(path, socket);
         }
-        Thread.ofVirtual().name("subscription-sources").start(this::accept);
+        Thread.ofVirtual().name("sources").start(this::accept);
     }
 
     public void use(SourcePolicy next) {
-        policy = next;
+        policies.put(next.purpose(), next);
     }
 
     private void accept() {
@@ -74,7 +77,7 @@ public final class SourceService implements AutoCloseable {
             free.acquireUninterruptibly();
             try {
                 SocketChannel channel = server.accept();
-                Thread.ofPlatform().daemon().name("subscription-source").start(() -> serve(channel));
+                Thread.ofPlatform().daemon().name("source").start(() -> serve(channel));
             } catch (IOException e) {
                 // The service was closed, or there is no free file descriptor.
                 free.release();
@@ -88,7 +91,9 @@ public final class SourceService implements AutoCloseable {
             String question = new String(Channels.newInputStream(channel).readNBytes(MAX_QUESTION_BYTES), UTF_8);
             Channels.newOutputStream(channel).write((answer(question) + '\0').getBytes(UTF_8));
         } catch (IOException | RuntimeException e) {
-            LOG.info("cannot check the source of a subscription, so it is refused: reason={}", e.toString());
+            LOG.info(
+                    "cannot check the address of a connection to another server, so it is refused: reason={}",
+                    e.toString());
         } finally {
             free.release();
         }
@@ -96,11 +101,12 @@ public final class SourceService implements AutoCloseable {
 
     private String answer(String question) {
         String[] fields = question.split("\0", -1);
-        if (fields.length != 4) {
+        if (fields.length != 5) {
             return "the list of hosts is too long";
         }
+        SourcePolicy policy = policies.computeIfAbsent(Purpose.valueOf(fields[0]), SourcePolicy::none);
         try {
-            List<Source> sources = policy.resolve(fields[0], fields[1], fields[2]);
+            List<Source> sources = policy.resolve(fields[1], fields[2], fields[3]);
             return String.join(
                     "\0",
                     "",

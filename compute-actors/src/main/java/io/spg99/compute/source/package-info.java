@@ -1,4 +1,4 @@
-/** Decides which servers the subscriptions of tenants may connect to. */
+/** Decides where the subscriptions, {@code dblink} and {@code postgres_fdw} of tenants may connect to. */
 @NullMarked
 package io.spg99.compute.source;
 

@@ -203,9 +203,7 @@ class OwnerTest {
                                 owner,
                                 "SELECT * FROM dblink('host=%s port=%d dbname=app user=%s password=x', 'SELECT 1') t (n int)"
                                         .formatted(socket, writer.port(), user)));
-                assertTrue(
-                        String.valueOf(e.getMessage()).contains("a server's own processes cannot log in here"),
-                        e::getMessage);
+                assertTrue(String.valueOf(e.getMessage()).contains("Unix sockets are not allowed"), e::getMessage);
             }
         }
         assertTrue(generation.stop().orderly());

@@ -126,6 +126,10 @@ final class Platform implements AutoCloseable {
         return Objects.requireNonNull(dev, "dev");
     }
 
+    int clusterPort() {
+        return clusterPort;
+    }
+
     Path data() {
         return data;
     }

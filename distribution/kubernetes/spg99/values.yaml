@@ -17,8 +17,11 @@ objectStorage:
   # The URL of the S3 service. Empty: Amazon S3.
   endpoint: ""
   prefix: ""
-  # A Secret with SPG99_S3_ACCESS_KEY and SPG99_S3_SECRET_KEY. Empty: the nodes look where the AWS tools look.
+  # A Secret with SPG99_S3_ACCESS_KEY and SPG99_S3_SECRET_KEY. Only compute pods, Pageservers and the Job get it.
+  # Empty: they look where the AWS tools look. A metadata or pod identity service needs networkPolicy.computeEgress.
   existingSecret: ""
+  # An existing ServiceAccount that has access to the bucket, for the same pods.
+  serviceAccountName: ""
   # A ConfigMap whose ca.crt has the CA certificates of the endpoint. Empty: those of the Java runtime.
   caConfigMap: ""
 
@@ -45,7 +48,7 @@ control:
   volume: {size: 10Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
-  # The Service spg99-api. It also takes loadBalancerSourceRanges and externalTrafficPolicy.
+  # The Service spg99-api. It takes the same values as gateway.service.
   service: {type: ClusterIP, annotations: {}}
 
 compute:
@@ -67,7 +70,8 @@ gateway:
   volume: {size: 1Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
-  # The Service spg99-gateway. It also takes loadBalancerSourceRanges and externalTrafficPolicy.
+  # The Service spg99-gateway. It also takes loadBalancerSourceRanges and externalTrafficPolicy. For a LoadBalancer or a
+  # NodePort, that policy is Local by default, because Cluster hides the addresses of clients.
   service: {type: ClusterIP, annotations: {}}
 
 safekeeper:
@@ -92,14 +96,26 @@ pageserver:
 # Each role, and each group of Safekeepers, lets Kubernetes evict only one pod at a time.
 disruptionBudgets: true
 
+# Only the platform's pods reach the internal ports. The cluster's network plugin must enforce NetworkPolicies.
+networkPolicy:
+  enabled: true
+  # Who else may read metrics and health on port 8558, as in the "from" of a NetworkPolicy. The default is every pod.
+  statusFrom:
+    - namespaceSelector: {}
+  # Compute pods reach these CIDR ranges only for DNS. The last has Amazon's metadata services for IPv6.
+  computeBlocked: [169.254.0.0/16, "fe80::/10", "fd00:ec2::/32"]
+  # More egress rules for compute pods, such as this one for EKS Pod Identity:
+  # - {to: [{ipBlock: {cidr: 169.254.170.23/32}}], ports: [{port: 80}]}
+  computeEgress: []
+
 # Lines for the file of every node; see docs/reference/settings.md. They go into a ConfigMap, so put no secrets here.
 settings: ""
 javaOptions: -Xmx1g
-# More environment variables for every node, as in a container's env.
+# More environment variables for every node, as in a container's env. Keep the keys of the bucket out of them.
 extraEnv: []
 podAnnotations: {}
 priorityClassName: ""
-# An existing ServiceAccount, for example one that has access to the bucket. SPG99 never calls the Kubernetes API.
+# An existing ServiceAccount for each pod that does not get objectStorage's. SPG99 never calls the Kubernetes API.
 serviceAccountName: ""
 
 # These objects need the Prometheus Operator.

@@ -29,7 +29,9 @@ first group must not match its pods.
 {{- toJson $sets -}}
 {{- end }}
 
-{{/* The fields that all pods have. The argument has "root", and the values of the pod's role in "role". */}}
+{{/*
+The fields that all pods have. The argument has "root", the values of the pod's role in "role", and "usesBucket".
+*/}}
 {{- define "spg99.pod" -}}
 automountServiceAccountToken: false
 # Kubernetes would otherwise set variables that begin with SPG99_, one for each port of each Service.
@@ -41,7 +43,7 @@ securityContext:
   fsGroup: 10099
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
-{{- with .root.Values.serviceAccountName }}
+{{- with and .usesBucket .root.Values.objectStorage.serviceAccountName | default .root.Values.serviceAccountName }}
 serviceAccountName: {{ quote . }}
 {{- end }}
 {{- with .root.Values.priorityClassName }}
@@ -69,7 +71,7 @@ resources: {{ toJson .role.resources }}
 securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
 envFrom:
   - configMapRef: {name: spg99-environment}
-  {{- with .root.Values.objectStorage.existingSecret }}
+  {{- with and .usesBucket .root.Values.objectStorage.existingSecret }}
   - secretRef: {name: {{ quote . }}}
   {{- end }}
 {{- end }}

@@ -2,7 +2,7 @@
 {{- $checksum := include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
 {{- range $set := include "spg99.sets" . | fromJsonArray }}
 {{- $role := get $.Values .role }}
-{{- $pod := dict "root" $ "role" $role }}
+{{- $pod := dict "root" $ "role" $role "usesBucket" (has .role (list "compute" "pageserver")) }}
 {{- $selector := include "spg99.selector" .component }}
 {{- $isSafekeeper := eq .role "safekeeper" }}
 {{- $needsZone := and $.Values.zones.required (has .role (list "control" "safekeeper")) }}

@@ -1,6 +1,6 @@
 {{- if ne .Values.recovery.mode "none" }}
 {{- $recovers := eq .Values.recovery.mode "recover" }}
-{{- $pod := dict "root" . "role" .Values.control }}
+{{- $pod := dict "root" . "role" .Values.control "usesBucket" true }}
 {{- if $recovers }}
 # The StatefulSet finds this claim by its name. Helm keeps it when the recovery is over.
 apiVersion: v1

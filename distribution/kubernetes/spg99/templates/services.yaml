@@ -27,6 +27,10 @@ metadata:
   {{- end }}
 spec:
   {{- omit $service "annotations" | toYaml | nindent 2 }}
+  {{- if and (has $service.type (list "LoadBalancer" "NodePort")) (not $service.externalTrafficPolicy) }}
+  # Kubernetes would otherwise replace a client's address with a machine's, which defeats allowed addresses.
+  externalTrafficPolicy: Local
+  {{- end }}
   selector: {{ include "spg99.selector" .role }}
   ports:
     - {name: {{ .target }}, port: {{ .port }}, targetPort: {{ .target }}}

@@ -15,6 +15,8 @@ import io.spg99.cluster.machine.NodeFile;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
+import io.spg99.tests.kubernetes.NetworkRules.Address;
+import io.spg99.tests.kubernetes.NetworkRules.Pod;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,6 +96,63 @@ class ChartIT {
         return SettingsFile.withDefaults(file.settings()).getConfig("spg99");
     }
 
+    private static NetworkRules rules(String namespace) {
+        return new NetworkRules(plane.list(namespace, "networkpolicies").values());
+    }
+
+    private static Pod pod(Map<String, JsonNode> pods, String name) {
+        return Pod.of(Objects.requireNonNull(pods.get(name), name));
+    }
+
+    private static void assertOnlyThePlatformReachesInternalPorts(NetworkRules rules, Map<String, JsonNode> pods) {
+        Pod compute = pod(pods, "spg99-compute-0");
+        Pod neighbour = new Pod(compute.namespace(), Workstation.JSON.createObjectNode());
+        Pod otherPlatform = new Pod("other", compute.labels());
+        for (String name : pods.keySet()) {
+            Pod pod = pod(pods, name);
+            for (int port : List.of(6432, 8443, 10_000, 17_355, 17_356, 17_357)) {
+                boolean open = (name.startsWith("spg99-gateway") && port == 6432)
+                        || (name.startsWith("spg99-control") && port == 8443);
+                for (NetworkRules.Peer client : List.of(neighbour, otherPlatform, new Address("203.0.113.7"))) {
+                    assertEquals(open, rules.admits(pod, client, port), name + ":" + port + " from " + client);
+                }
+                for (JsonNode member : pods.values()) {
+                    assertTrue(rules.admits(pod, Pod.of(member), port), name);
+                    assertTrue(rules.letsOut(Pod.of(member), pod, "TCP", port), name);
+                }
+            }
+            assertTrue(rules.admits(pod, new Pod("monitoring", neighbour.labels()), 8558), name);
+            assertFalse(rules.admits(pod, new Address("203.0.113.7"), 8558), name);
+        }
+    }
+
+    private static void assertComputeReachesAllButLinkLocalAddresses(NetworkRules rules, Pod compute) {
+        for (String address : List.of("169.254.0.1", "169.254.255.255", "fe80::1")) {
+            assertFalse(rules.letsOut(compute, new Address(address), "TCP", 80), address);
+            assertTrue(rules.letsOut(compute, new Address(address), "UDP", 53), address);
+        }
+        for (String address : List.of("203.0.113.7", "10.0.0.1", "2001:db8::1")) {
+            assertTrue(rules.letsOut(compute, new Address(address), "TCP", 443), address);
+        }
+        assertTrue(rules.letsOut(compute, new Pod("storage", Workstation.JSON.createObjectNode()), "TCP", 9000));
+    }
+
+    private static void assertOnlyUsersOfTheBucketHaveItsKeys(Map<String, JsonNode> pods) {
+        pods.forEach((name, pod) -> {
+            boolean uses = name.matches("spg99-(compute|pageserver|check)-.*");
+            assertEquals(
+                    uses ? "bucket" : "node", pod.at("/spec/serviceAccountName").asText(), name);
+            for (JsonNode container : pod.path("spec").findParents("envFrom")) {
+                assertEquals(
+                        uses ? List.of("s3") : List.of(),
+                        container.findValues("secretRef").stream()
+                                .map(secret -> secret.path("name").asText())
+                                .toList(),
+                        name);
+            }
+        });
+    }
+
     private static int evict(String namespace, String pod) {
         String eviction = """
                 {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}
@@ -120,6 +179,8 @@ class ChartIT {
         for (String set : List.of("spg99-control", "spg99-safekeeper", "spg99-safekeeper-g2")) {
             assertEquals(Set.of("a", "b", "c"), zones(pods, set), set);
         }
+        assertOnlyThePlatformReachesInternalPorts(rules(namespace), pods);
+        assertComputeReachesAllButLinkLocalAddresses(rules(namespace), pod(pods, "spg99-compute-0"));
         for (JsonNode pod : pods.values()) {
             Config settings = settings(pod);
             String name = Workstation.name(pod);
@@ -186,22 +247,47 @@ class ChartIT {
                 .success();
         Files.writeString(workstation.home().resolve("options.yaml"), """
                 image: {pullSecrets: [registry]}
-                objectStorage: {bucket: spg99, endpoint: "https://s3.example.com", existingSecret: s3, caConfigMap: ca}
+                objectStorage: {bucket: spg99, endpoint: "https://s3.example.com", existingSecret: s3, caConfigMap: ca,
+                                serviceAccountName: bucket}
                 tls: {existingSecret: certificate, extraNames: [db.example.com]}
-                control: {volume: {storageClass: fast}, tolerations: [{key: database, operator: Exists}]}
+                control: {volume: {storageClass: fast}, tolerations: [{key: database, operator: Exists}],
+                          service: {type: NodePort, externalTrafficPolicy: Cluster}}
                 gateway:
-                  service: {type: LoadBalancer, annotations: {internal: true}, externalTrafficPolicy: Local,
-                            loadBalancerSourceRanges: [10.0.0.0/8]}
+                  service: {type: LoadBalancer, annotations: {internal: true}, loadBalancerSourceRanges: [10.0.0.0/8]}
+                networkPolicy:
+                  statusFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
+                  computeEgress: [{to: [{ipBlock: {cidr: 169.254.0.2/32}}], ports: [{port: 80}]}]
                 extraEnv: [{name: TZ, value: UTC}]
                 podAnnotations: {prometheus.io/port: 8558}
                 priorityClassName: system-cluster-critical
-                serviceAccountName: bucket
+                serviceAccountName: node
                 monitoring: {scrape: true, alerts: true, labels: {release: prometheus}}
                 recovery: {mode: check, existingSecret: keys, options: [--replay]}
                 """);
-        workstation.helm(namespace, INSTALL + " --values=options.yaml").success();
+        String notes =
+                workstation.helm(namespace, INSTALL + " --values=options.yaml").success();
 
-        awaitPlaced(namespace, PODS + 1);
+        SortedMap<String, JsonNode> pods = awaitPlaced(namespace, PODS + 1);
+        assertOnlyUsersOfTheBucketHaveItsKeys(pods);
+
+        SortedMap<String, JsonNode> services = plane.list(namespace, "services");
+        assertEquals(
+                "Local",
+                part(services, "spg99-gateway", "/spec/externalTrafficPolicy").asText());
+        assertEquals(
+                "Cluster",
+                part(services, "spg99-api", "/spec/externalTrafficPolicy").asText());
+        assertTrue(notes.contains("WARNING: control.service.externalTrafficPolicy is Cluster"), notes);
+        assertTrue(notes.contains("WARNING: gateway.service keeps the addresses"), notes);
+
+        NetworkRules rules = rules(namespace);
+        Pod compute = pod(pods, "spg99-compute-0");
+        // The Job's pod has the first name.
+        assertTrue(rules.admits(compute, pod(pods, pods.firstKey()), 17_355));
+        assertTrue(rules.admits(compute, new Pod("monitoring", compute.labels()), 8558));
+        assertFalse(rules.admits(compute, new Pod("other", compute.labels()), 8558));
+        assertTrue(rules.letsOut(compute, new Address("169.254.0.2"), "TCP", 80));
+        assertComputeReachesAllButLinkLocalAddresses(rules, compute);
         String selected = workstation
                 .kubectl(namespace, "get", "podmonitors,prometheusrules", "--selector=release=prometheus", "-oname")
                 .success();

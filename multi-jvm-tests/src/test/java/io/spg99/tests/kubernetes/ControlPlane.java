@@ -173,6 +173,7 @@ final class ControlPlane implements AutoCloseable {
     static String path(String namespace, String resource) {
         String group = switch (resource.split("/", 2)[0]) {
             case "statefulsets" -> "/apis/apps/v1";
+            case "networkpolicies" -> "/apis/networking.k8s.io/v1";
             case "jobs" -> "/apis/batch/v1";
             case "poddisruptionbudgets" -> "/apis/policy/v1";
             default -> "/api/v1";

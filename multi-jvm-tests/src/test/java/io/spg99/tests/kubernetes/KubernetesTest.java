@@ -50,6 +50,17 @@ class KubernetesTest {
     }
 
     @Test
+    void theNotesWarnOfBlockedCredentialsUnlessThePoliciesAreOff() throws Exception {
+        String install = "install --dry-run=client";
+        String on = workstation.helm("db", install, BUCKET).success();
+        assertTrue(on.contains("allow it in networkPolicy.computeEgress"), on);
+        String off = workstation
+                .helm("db", install, BUCKET, "networkPolicy.enabled=false")
+                .success();
+        assertFalse(off.contains("WARNING") || off.contains("kind: NetworkPolicy"), off);
+    }
+
+    @Test
     void theImageHasTheVersionOfThisBuildAndNeedsNoRegistry() throws Exception {
         String version = Files.readString(Path.of("..", "pom.xml")).split("</?version>", 3)[1];
         Map<String, JsonNode> objects = workstation.render(BUCKET, "recovery.mode=check,recovery.existingSecret=keys");

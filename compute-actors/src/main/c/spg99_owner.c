@@ -1,12 +1,9 @@
 /*
  * What the owner of a database may do beyond what PostgreSQL allows to a role that is not a superuser.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17, after the guard. This file has the hooks and two rules:
- *
- *  1. The owner creates and owns event triggers. They never fire for a superuser, whose rights their functions would
- *     have: not in its statements, not within CREATE EXTENSION, and not at the agent's logins.
- *  2. No process of a PostgreSQL server logs in through a Unix socket. dblink and postgres_fdw run as the same
- *     operating system user as the agent, and those sockets check nothing else.
+ * Loaded by shared_preload_libraries into stock PostgreSQL 17, after the guard. This file has the hooks and one rule:
+ * the owner creates and owns event triggers. They never fire for a superuser, whose rights their functions would have:
+ * not in its statements, not within CREATE EXTENSION, and not at the agent's logins.
  *
  * The other parts are in the directory spg99_owner:
  *
@@ -24,7 +21,6 @@
  *    refusals.c        refuses what the platform does not offer, and says what works instead
  */
 #include <stdio.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "spg99_owner/owner.h"
@@ -214,40 +210,11 @@ owner_transaction(XactEvent event, void *unused)
 
 /*** Connections ***/
 
-static bool
-is_postgres(const char *process)
-{
-    char program[MAXPGPATH];
-    ssize_t length = readlink(process, program, sizeof(program) - 1);
-    const char *name;
-
-    if (length < 0)
-        return false;
-    program[length] = '\0';
-    name = strrchr(program, '/');
-    return name != NULL && begins_with(name, "/postgres");
-}
-
 static void
 owner_authentication(Port *port, int status)
 {
-    struct ucred peer = {0};
-    socklen_t size = sizeof(peer);
-    char process[32];
-
     if (next_authentication)
         next_authentication(port, status);
-    if (getsockopt(port->sock, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid > 0 && peer.uid == geteuid())
-    {
-        snprintf(process, sizeof(process), "/proc/%d/exe", (int) peer.pid);
-        if (is_postgres(process) && errstart(FATAL, NULL))
-        {
-            errcode(ERRCODE_INSUFFICIENT_PRIVILEGE);
-            errmsg_internal("a server's own processes cannot log in here");
-            errhint("Use the host, port, user and password that clients use.");
-            errfinish(__FILE__, __LINE__, __func__);
-        }
-    }
     check_replication_login();
     if (strcmp(port->user_name, AGENT) == 0)
         SetConfigOption("event_triggers", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);

@@ -61,6 +61,11 @@ describe() {
             libraries=-ldl
             loss="everything is fetched before PostgreSQL starts"
             ;;
+        spg99_socket) loss="the Unix sockets of servers check only the system user" ;;
+        spg99_confine)
+            options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
+            loss="servers are not confined to their own files"
+            ;;
         spg99_punch)
             options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
             libraries=-ldl

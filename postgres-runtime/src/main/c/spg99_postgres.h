@@ -32,6 +32,7 @@ _Static_assert(sizeof(void *) == 8, "64-bit only");
 #define RELSEG_SIZE 131072
 #define MAXPGPATH 1024
 #define NAMEDATALEN 64
+#define STATUS_OK 0
 
 typedef uint32_t Oid;
 typedef uint32_t TransactionId;
@@ -1735,6 +1736,9 @@ extern ClientAuthentication_hook_type ClientAuthentication_hook;
 extern Port *MyProcPort;
 extern const PQcommMethods *PqCommMethods;
 extern ssize_t pq_buffer_remaining_data(void);
+extern void pq_startmsgread(void);
+extern void pq_endmsgread(void);
+extern int pq_getbytes(char *bytes, size_t length);
 extern void be_tls_get_peer_serial(Port *port, char *serial, size_t size);
 
 /*** storage/proc.h, storage/procarray.h, storage/latch.h, postmaster/autovacuum.h ***/

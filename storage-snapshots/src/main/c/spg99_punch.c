@@ -9,23 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#ifdef __GLIBC__
-/* glibc 2.34 gave what starts a program a new version. With the first one this runs wherever PostgreSQL's programs do. */
-#ifdef __x86_64__
-__asm__(".symver start_main, __libc_start_main@GLIBC_2.2.5");
-#else
-__asm__(".symver start_main, __libc_start_main@GLIBC_2.17");
-#endif
-typedef int main_function(int, char **, char **);
-int start_main(main_function *, int, char **, void (*)(void), void (*)(void), void (*)(void), void *);
-int __wrap___libc_start_main(main_function *, int, char **, void (*)(void), void (*)(void), void (*)(void), void *);
-
-int __wrap___libc_start_main(main_function *program, int argc, char **argv, void (*init)(void), void (*fini)(void),
-                             void (*linker_fini)(void), void *stack_end)
-{
-    return start_main(program, argc, argv, init, fini, linker_fini, stack_end);
-}
-#endif
+#include "spg99_program.h"
 
 int main(int argc, char **argv)
 {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -75,21 +76,29 @@ final class ColdStartBench extends Benchmark {
                     + " and the disk gets done with what was written.")
     private int pauseMillis;
 
+    @Option(names = "--unconfined", description = "Also measure a second platform whose servers are not confined.")
+    private boolean unconfined;
+
     @Override
     void measure(Path directory) throws Exception {
         System.out.println("starting the platform and a local PostgreSQL in " + directory);
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"));
-                LocalPostgres local = LocalPostgres.create(directory.resolve("local"))) {
-            measure(dev, local);
+                LocalPostgres local = LocalPostgres.create(directory.resolve("local"));
+                DevProcess other = unconfined
+                        ? DevProcess.start(directory.resolve("off"), "-Dspg99.confinement.enabled=false")
+                        : null) {
+            measure(dev, Optional.ofNullable(other), local);
         }
     }
 
-    private void measure(DevProcess dev, LocalPostgres local) throws Exception {
+    private void measure(DevProcess dev, Optional<DevProcess> other, LocalPostgres local) throws Exception {
         List<Sleeper> databases = new ArrayList<>();
         for (int size : sizes) {
-            Sleeper database = new Sleeper(dev, size);
+            databases.add(new Sleeper(dev, "stopped database", size));
+            other.ifPresent(platform -> databases.add(new Sleeper(platform, "not confined", size)));
+        }
+        for (Sleeper database : databases) {
             database.create();
-            databases.add(database);
         }
         local.start();
         try (Connection connection = local.connect()) {
@@ -135,12 +144,14 @@ final class ColdStartBench extends Benchmark {
     /** A database that is stopped, with a table of a size and a small one. */
     private static final class Sleeper {
         private final DevProcess dev;
+        private final String label;
         private final int megabytes;
         private final String name;
         private final Samples wakes = new Samples();
         private long disk;
 
-        Sleeper(DevProcess dev, int megabytes) {
+        Sleeper(DevProcess dev, String label, int megabytes) {
+            this.label = label;
             this.dev = dev;
             this.megabytes = megabytes;
             this.name = "mb_" + megabytes;
@@ -204,7 +215,7 @@ final class ColdStartBench extends Benchmark {
         for (Sleeper database : databases) {
             System.out.printf(
                     "%-34s %10.1f %10.1f %8.2f %14.1f%n",
-                    "spg99, stopped database, %d MB".formatted(database.megabytes),
+                    "spg99, %s, %d MB".formatted(database.label, database.megabytes),
                     database.wakes.medianMillis(),
                     database.wakes.percentileMillis(99),
                     database.wakes.medianMillis() / local.medianMillis(),
@@ -215,6 +226,12 @@ final class ColdStartBench extends Benchmark {
                 "PostgreSQL, local directory", local.medianMillis(), local.percentileMillis(99), 1.0);
         System.out.printf(
                 "ratio of the medians: %.2f%n", databases.getFirst().wakes.medianMillis() / local.medianMillis());
+        if (unconfined) {
+            System.out.printf(
+                    "confined to not confined: %.2f%n",
+                    databases.getFirst().wakes.medianMillis()
+                            / databases.get(1).wakes.medianMillis());
+        }
         printPhases(before, after);
     }
 

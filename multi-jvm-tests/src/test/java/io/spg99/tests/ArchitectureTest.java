@@ -59,7 +59,8 @@ class ArchitectureTest {
     private static final List<MavenModule> MODULES = List.of(
             new MavenModule(
                     "postgres-runtime",
-                    "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine",
+                    "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine"
+                            + " storage.confinement",
                     ""),
             new MavenModule(
                     "storage-clients",

@@ -220,24 +220,11 @@ class DevContractIT {
     }
 
     @Test
-    void givenAnOrdinaryUser_whenItStartsThePlatform_thenItWorksAndRefusesADirectoryItCannotWrite() throws Exception {
+    void givenAnOrdinaryUser_whenItCannotWriteTheDirectory_thenTheStartIsRefused() throws Exception {
         Optional<OrdinaryUser> other = OrdinaryUser.in(directory);
         assumeTrue(other.isPresent(), "needs root and setpriv; as an ordinary user every other test shows it");
         OrdinaryUser user = other.orElseThrow();
         Path closed = Files.createDirectory(directory.resolve("closed"));
         assertRefused(DevProcess.launch(user, closed.resolve("data")), "--data");
-
-        Path home = Files.createDirectory(directory.resolve("home"));
-        user.own(home);
-        Path data = home.resolve("data");
-        try (DevProcess dev = DevProcess.ready(DevProcess.launch(user, data), data)) {
-            execute(dev, "CREATE TABLE t (i int)");
-            List<Long> servers = PostgresProcesses.workingBelow(data);
-            assertFalse(servers.isEmpty());
-            for (long pid : servers) {
-                assertTrue(user.runs(pid), PostgresProcesses.title(pid));
-            }
-        }
-        assertEquals(List.of(), PostgresProcesses.workingBelow(data));
     }
 }

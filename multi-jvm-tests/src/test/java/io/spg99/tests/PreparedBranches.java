@@ -143,7 +143,7 @@ record PreparedBranches(DevProcess dev, ApiClient api) {
                 });
     }
 
-    private List<Path> socketsOfSeals() throws IOException {
+    List<Path> socketsOfSeals() throws IOException {
         List<Path> sockets = new ArrayList<>();
         try (Stream<Path> seals = Files.list(dev.data().resolve("postgres/seal"))) {
             for (Path pidFile : seals.map(seal -> seal.resolve("postmaster.pid"))

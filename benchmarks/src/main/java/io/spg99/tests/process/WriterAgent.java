@@ -2,6 +2,7 @@ package io.spg99.tests.process;
 
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,6 +97,7 @@ public final class WriterAgent {
             properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
             properties.setProperty("socketFactoryArg", socket.toString());
             properties.setProperty("sslmode", "disable");
+            properties.setProperty("password", SocketSecret.of(socket));
             return DriverManager.getConnection("jdbc:postgresql://localhost/" + database, properties);
         }
     }

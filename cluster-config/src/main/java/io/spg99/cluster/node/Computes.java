@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.Identities;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
 import io.spg99.compute.generation.Profile;
@@ -10,6 +11,7 @@ import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.BuildDirectories;
@@ -76,6 +78,22 @@ public final class Computes {
                 user);
     }
 
+    /**
+     * Returns the Landlock ABI that confines this machine's servers, or 0. Blocks.
+     *
+     * @throws UserError if the settings require a newer one
+     */
+    static int requireConfinement(Config config, PostgresBinaries binaries) throws IOException {
+        Confinement confinement = Confinement.of(config);
+        try {
+            int abi = confinement.abi(binaries.platformLibraries());
+            LOG.info("PostgreSQL {}", confinement.describe(abi));
+            return abi;
+        } catch (Confinement.TooOldException e) {
+            throw new UserError(e.getMessage() + ": use a newer kernel, or change that setting");
+        }
+    }
+
     private static UserError unusable(Exception cause) {
         String reason = cause instanceof FileSystemException ? cause.toString() : String.valueOf(cause.getMessage());
         return new UserError(SettingsFile.POSTGRES_HOME + ": " + reason.strip().replaceAll("\\s*\\R\\s*", " "));
@@ -114,26 +132,23 @@ public final class Computes {
             BaseImages images,
             Path postgres,
             MemberSettings member,
-            TlsIdentity identity,
+            Identities pki,
             Executor blocking,
             MeterRegistry meters,
             List<AutoCloseable> resources)
             throws IOException {
         Path run = runDirectory(postgres);
         Optional<ReadThroughCaches> caches = ReadThroughCaches.open(
-                binaries.home().resolveSibling("native"),
-                run.resolve(".readthrough"),
-                user,
-                ReadThroughSettings.DEFAULT,
-                meters);
+                binaries.platformLibraries(), run.resolve(".readthrough"), user, ReadThroughSettings.DEFAULT, meters);
         caches.ifPresent(running -> resources.addFirst(running));
         ComputeNode compute = new ComputeNode(
                 binaries,
                 user,
                 new SnapshotFiles(images, pages, user, caches),
                 run,
-                identity,
-                new SafekeeperWal(identity, objects),
+                pki.internal(TlsIdentity.COMPUTE),
+                // Every server can read the key above, so the Safekeepers do not accept it.
+                new SafekeeperWal(pki.internal(TlsIdentity.MEMBER), objects),
                 blocking,
                 Clock.systemUTC(),
                 ComputeSettings.at(member.bind(), member.host(), Profile.named("L1", config))
@@ -141,7 +156,8 @@ public final class Computes {
                         .withStartsAtOnce(startsAtOnce(config))
                         .withPorts(SettingsFile.computePorts(config))
                         .withMemoryLimit(config.getBoolean("spg99.compute.limit-memory"))
-                        .withExtensions(config.getStringList("spg99.compute.extensions")));
+                        .withExtensions(config.getStringList("spg99.compute.extensions")),
+                Confinement.of(config));
         resources.addFirst(compute);
         compute.sweep();
         if (binaries.isInstalled()) {

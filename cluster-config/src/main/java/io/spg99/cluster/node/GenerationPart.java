@@ -58,6 +58,7 @@ final class GenerationPart implements PartNode.Part {
         Path programs = postgres.resolve("binaries");
         PostgresBuilds builds = Computes.builds(config, () -> PostgresBinaries.unpack(programs), programs, user);
         resources.add(builds);
+        Computes.requireConfinement(config, builds.standard());
         ObjectStore objects = ObjectStorage.open(config, settings.objects());
         BaseImages images = new BaseImages(builds, user, objects, postgres.resolve("images"));
         resources.add(images);
@@ -78,7 +79,7 @@ final class GenerationPart implements PartNode.Part {
                 images,
                 postgres,
                 settings.member(),
-                pki.internal(TlsIdentity.COMPUTE),
+                pki,
                 blocking,
                 meters,
                 resources);

@@ -104,6 +104,11 @@ final class NodeList implements ClusterNodes {
         return membersWithout(system, READS_FORMAT_7);
     }
 
+    /** Such a node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
+    static boolean hasMemberWithoutFormat7(ActorSystem<?> system) {
+        return !membersWithout(system, READS_FORMAT_7).isEmpty();
+    }
+
     /** Returns the {@code host:port} of each member, reachable or not, that lacks this cluster role. */
     static List<String> membersWithout(ActorSystem<?> system, String role) {
         return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)

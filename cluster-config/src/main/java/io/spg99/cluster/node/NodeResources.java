@@ -1,7 +1,9 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.spg99.cluster.health.NodeReport;
 import io.spg99.cluster.health.RequestOutcomes;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
@@ -89,30 +91,33 @@ final class NodeResources implements AutoCloseable {
             OsUser user)
             throws IOException {
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
-            Optional<TlsIdentity> compute =
-                    settings.has(Role.COMPUTE) ? Optional.of(pki.internal(TlsIdentity.COMPUTE)) : Optional.empty();
+
             PageServices pages = new PageServices(config, pageservers, () -> pki.internal(TlsIdentity.MEMBER));
             resources.add(pages);
-            storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, pages, compute));
+            storage = Blocking.run(blocking, () -> open(settings, config, binaries, user, pages, pki));
         } else {
             storage = CompletableFuture.failedFuture(new IllegalStateException(
                     "this node has no storage: roles=" + settings.member().roles()));
         }
     }
 
-    /** @param compute the TLS identity of this node's PostgreSQL servers, if it runs any */
     private Storage open(
             NodeSettings settings,
             Config config,
             CompletableFuture<PostgresBinaries> unpacked,
             OsUser user,
             PageServices pages,
-            Optional<TlsIdentity> compute)
+            Identities pki)
             throws IOException {
         PostgresBuilds builds =
                 Computes.builds(config, unpacked::join, settings.postgres().resolve("binaries"), user);
         resources.add(builds);
         builds.watch();
+        int abi = Computes.requireConfinement(config, builds.standard());
+        Gauge.builder(NodeReport.LANDLOCK_GAUGE, () -> abi)
+                .description(
+                        "The Landlock ABI that confines this node's PostgreSQL servers; 0 if they are not confined")
+                .register(meters);
         ObjectStore objects = ObjectStorage.open(config, settings.data().resolve("objects"), meters, requests);
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
@@ -121,7 +126,7 @@ final class NodeResources implements AutoCloseable {
         BaseImages images =
                 new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
-        if (compute.isEmpty()) {
+        if (!settings.has(Role.COMPUTE)) {
             return new Storage(builds, user, objects, images, pages, Optional.empty());
         }
         // The base image is built while the rest starts, so that the first database does not wait for it.
@@ -137,7 +142,7 @@ final class NodeResources implements AutoCloseable {
                 images,
                 settings.postgres(),
                 settings.member(),
-                compute.get(),
+                pki,
                 blocking,
                 meters,
                 resources);

@@ -25,6 +25,7 @@ import io.spg99.nodes.pageserver.integrity.Verifier;
 import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.nodes.pageserver.serve.CachedPageService;
 import io.spg99.nodes.pageserver.serve.PageServer;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
@@ -54,7 +55,8 @@ final class PageserverRole {
         PageserverSettings settings = PageserverSettings.defaults()
                 .withWalForSnapshot(config.getBytes("spg99.pageserver.wal-for-snapshot"))
                 .withRedoDeadline(config.getDuration("spg99.pageserver.redo-deadline"))
-                .withRetention(config.getDuration("spg99.pageserver.retention"));
+                .withRetention(config.getDuration("spg99.pageserver.retention"))
+                .withConfinement(Confinement.of(config));
         // A local directory needs no second copy on the same disk.
         Optional<PageCache> cache =
                 ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
@@ -62,7 +64,7 @@ final class PageserverRole {
         ObjectStore objects = cache.isPresent() ? cache.get() : storage.objects();
         TlsIdentity identity = node.pki().internal(TlsIdentity.PAGESERVER);
         Optional<ReadThroughLibrary> library =
-                ReadThroughLibrary.install(storage.binaries().home().resolveSibling("native"));
+                ReadThroughLibrary.install(storage.binaries().platformLibraries());
         Path postgres = node.settings().postgres();
         Clock clock = Clock.systemUTC();
         WalUploader uploader = new WalUploader(

@@ -7,6 +7,7 @@ import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.socket.SocketSecret;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -31,6 +32,7 @@ public final class SafekeeperHome {
             "timelines",
             "logs",
             Safekeeper.SOCKET,
+            SocketSecret.FILE,
             RecoveryNumber.FILE);
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -6,10 +6,14 @@ import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
+import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.time.Clock;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** A Safekeeper in a process of its own. No PostgreSQL. */
 record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) implements PartNode.Part {
@@ -29,7 +33,7 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
     public Behavior<?> begin() throws IOException {
         String host = settings.member().host();
         Config config = Membership.config(settings.member());
-        return Safekeeper.create(new SafekeeperSettings(
+        SafekeeperSettings safekeeper = new SafekeeperSettings(
                 settings.id(),
                 settings.directory(),
                 host,
@@ -39,7 +43,18 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 connector(),
                 config.getBytes(SafekeeperSettings.MAX_WAL),
                 config.getBoolean(SafekeeperSettings.AT_ONCE),
-                settings.group()));
+                settings.group());
+        // The directory must be locked before the ActorSystem exists.
+        CompletableFuture<ActorSystem<?>> system = new CompletableFuture<>();
+        Behavior<SafekeeperCommand> behavior = Safekeeper.create(
+                safekeeper,
+                () -> {},
+                () -> {},
+                () -> system.isDone() && NodeList.hasMemberWithoutFormat7(system.resultNow()));
+        return Behaviors.<SafekeeperCommand>setup(context -> {
+            system.complete(context.getSystem());
+            return behavior;
+        });
     }
 
     private ReplicationConnection.Connector connector() {

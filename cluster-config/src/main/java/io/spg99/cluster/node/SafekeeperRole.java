@@ -55,7 +55,8 @@ final class SafekeeperRole {
                     Safekeeper.create(
                             safekeeper,
                             () -> catchingUp.remove(id),
-                            () -> failures.put(group().qualify(name), System.nanoTime())),
+                            () -> failures.put(group().qualify(name), System.nanoTime()),
+                            () -> NodeList.hasMemberWithoutFormat7(node.system())),
                     "safekeeper-" + name);
         }
     }

@@ -84,7 +84,8 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         return new JournalAddress(
                 "jdbc:postgresql://localhost/" + SystemDatabase.NAME
                         + "?sslmode=disable&gssEncMode=disable&assumeMinServerVersion=17&ApplicationName=spg99-node&socketFactory="
-                        + SystemSockets.class.getName() + "&socketFactoryArg=" + id,
+                        + SystemSockets.class.getName() + "&socketFactoryArg=" + id + "&authenticationPluginClassName="
+                        + SystemPassword.class.getName(),
                 SystemDatabase.NAME,
                 "");
     }
@@ -207,6 +208,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
         Optional<Path> socket =
                 OwnAddresses.socket(writer.host(), writer.socket().map(Path::of));
         if (socket.isPresent()) {
+            SystemPassword.onConnecting(socket.get());
             return remembered(connected(new UnixSocket(socket.get()), writer), current);
         }
         Socket plain = remembered(connected(new Socket(), writer), current);

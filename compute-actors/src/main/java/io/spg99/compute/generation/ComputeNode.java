@@ -6,6 +6,8 @@ import io.spg99.compute.sibling.RequestFiles;
 import io.spg99.compute.sibling.SiblingService;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.compute.source.SourceService;
+import io.spg99.storage.confinement.Confinement;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
@@ -73,6 +75,22 @@ public class ComputeNode implements AutoCloseable {
             Clock clock,
             ComputeSettings settings)
             throws IOException {
+        this(binaries, user, images, run, tls, wal, blocking, clock, settings, Confinement.DEFAULT);
+    }
+
+    /** Like the other constructor, with the operator's settings for confinement. */
+    public ComputeNode(
+            PostgresBinaries binaries,
+            OsUser user,
+            StartFiles images,
+            Path run,
+            TlsIdentity tls,
+            WalProvider wal,
+            Executor blocking,
+            Clock clock,
+            ComputeSettings settings,
+            Confinement confinement)
+            throws IOException {
         RunDirectory runDirectory = new RunDirectory(run, user);
         this.blocking = blocking;
         this.clock = clock;
@@ -83,7 +101,7 @@ public class ComputeNode implements AutoCloseable {
         if (!Files.isDirectory(runDirectory.tls())) {
             user.createPrivateDirectory(runDirectory.tls());
         }
-        Path libraries = binaries.home().resolveSibling("native");
+        Path libraries = binaries.platformLibraries();
         Optional<Path> guard = NativeLibrary.install("spg99_guard", libraries);
         ServerPrograms programs = new ServerPrograms(binaries, images, settings.extensions());
         Optional<String> statistics = programs.statistics();
@@ -94,6 +112,7 @@ public class ComputeNode implements AutoCloseable {
         LimitsLibrary writeLimits = LimitsLibrary.install(libraries);
         List<String> preloaded = Stream.of(
                         guard.map(Path::toString),
+                        SocketLogin.library(binaries).map(Path::toString),
                         // This library reports the state of a client's session to the Gateway.
                         NativeLibrary.install("spg99_session", libraries).map(Path::toString),
                         NativeLibrary.install(OwnerLibrary.NAME, libraries).map(Path::toString),
@@ -127,7 +146,8 @@ public class ComputeNode implements AutoCloseable {
                 memory,
                 writeLimits,
                 guard.isPresent(),
-                tlsFiles);
+                tlsFiles,
+                confinement);
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);

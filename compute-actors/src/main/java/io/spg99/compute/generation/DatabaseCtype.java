@@ -45,7 +45,7 @@ final class DatabaseCtype {
     static void installLibrary(PostgresBinaries binaries) throws IOException {
         Path libraries = binaries.libraries();
         Path place = libraries.resolve(LIBRARY + ".so");
-        Optional<Path> library = NativeLibrary.install(LIBRARY, binaries.home().resolveSibling("native"));
+        Optional<Path> library = NativeLibrary.install(LIBRARY, binaries.platformLibraries());
         if (library.isPresent()) {
             Path aside = libraries.resolve("." + LIBRARY + "-" + UUID.randomUUID());
             Files.copy(library.get(), aside, StandardCopyOption.COPY_ATTRIBUTES);

@@ -2,10 +2,14 @@ package io.spg99.compute.generation;
 
 import io.spg99.storage.postgres.NativeLibrary;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a server that needs too much memory from harming the node. The library {@code spg99_memory} fails the
@@ -18,12 +22,23 @@ record MemoryLimit(Optional<Path> library) {
 
     private static final String NAME = "spg99_memory";
 
-    /** The postmaster gives each of its children the highest score. Raising a score needs no privilege. */
-    private static final Map<String, String> KILLED_FIRST =
-            Map.of("PG_OOM_ADJUST_FILE", "/proc/self/oom_score_adj", "PG_OOM_ADJUST_VALUE", "1000");
+    private static final Logger LOG = LoggerFactory.getLogger(MemoryLimit.class);
 
     static MemoryLimit install(boolean enabled, Path libraries) throws IOException {
         return new MemoryLimit(enabled ? NativeLibrary.install(NAME, libraries) : Optional.empty());
+    }
+
+    /**
+     * Gives a new postmaster the highest score for the kernel's out-of-memory killer, which its children inherit.
+     * Raising a score needs no privilege, but a confined server cannot write to /proc. Blocks briefly.
+     */
+    static void killFirst(long postmaster) {
+        try {
+            Files.writeString(
+                    Path.of("/proc", Long.toString(postmaster), "oom_score_adj"), "1000", StandardOpenOption.WRITE);
+        } catch (IOException e) {
+            LOG.debug("cannot raise the out-of-memory score of a server: pid={}", postmaster, e);
+        }
     }
 
     /** Returns the line of {@code postgresql.conf} that sets the limit, or an empty string. */
@@ -34,7 +49,7 @@ record MemoryLimit(Optional<Path> library) {
     /** Returns a copy of a server's environment with what the limit needs. Blocks. */
     Map<String, String> addTo(Map<String, String> environment, Path pgdata) throws IOException {
         Map<String, String> all = new HashMap<>(environment);
-        all.putAll(KILLED_FIRST);
+
         if (library.isPresent()) {
             String entry = NativeLibrary.preloadEntry(NAME, library.get(), pgdata);
             all.merge("LD_PRELOAD", entry, (others, own) -> others + ":" + own);

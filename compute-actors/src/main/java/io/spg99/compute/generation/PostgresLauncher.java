@@ -2,8 +2,12 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.limit.LimitsLibrary;
+import io.spg99.storage.confinement.AllowedPaths;
+import io.spg99.storage.confinement.Confinement;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
@@ -42,6 +46,7 @@ final class PostgresLauncher {
     private final LimitsLibrary writeLimits;
     private final boolean guarded;
     private final TlsFiles tls;
+    private final Confinement confinement;
 
     PostgresLauncher(
             ServerPrograms programs,
@@ -54,7 +59,8 @@ final class PostgresLauncher {
             MemoryLimit memory,
             LimitsLibrary writeLimits,
             boolean guarded,
-            TlsFiles tls) {
+            TlsFiles tls,
+            Confinement confinement) {
         this.programs = programs;
         this.user = user;
         this.images = images;
@@ -66,6 +72,7 @@ final class PostgresLauncher {
         this.writeLimits = writeLimits;
         this.guarded = guarded;
         this.tls = tls;
+        this.confinement = confinement;
     }
 
     /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
@@ -80,15 +87,14 @@ final class PostgresLauncher {
 
     /** Where the generation's server accepts connections. */
     WriterAddress address(GenerationSpec spec, int port) throws IOException {
-        Path pgdata = run.pgdata(spec);
-        Path sockets = RunDirectory.externalSocketDirectory(pgdata).orElse(pgdata);
-        return new WriterAddress(settings.publicHost(), port, sockets.toString());
+        return new WriterAddress(
+                settings.publicHost(), port, run.ensureSocketDirectory(spec).toString());
     }
 
     /** Starts a server whose files and WAL are complete. It recovers and is promoted. Blocks. */
     PostgresProcess launch(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         if (guarded) {
-            PostgresProcess server = launchHeld(spec.image(), run.pgdata(spec), logs.sink(spec));
+            PostgresProcess server = launchHeld(spec);
             proceed(server, spec, port);
             recover(server, recovery);
             return server;
@@ -109,15 +115,31 @@ final class PostgresLauncher {
     /** Starts a server that begins to recover at once. Blocks. */
     PostgresProcess launchUnheld(GenerationSpec spec, Map<String, String> parameters, Consumer<String> log)
             throws IOException {
-        Path pgdata = run.pgdata(spec);
-        return tls.start(new PostgresProcess.Launch(
-                programs(spec.image()), user, pgdata, environment(pgdata), parameters, false, log));
+        return start(spec.image(), run.pgdata(spec), parameters, false, log);
     }
 
     /** Starts a server that the guard holds before it listens. Blocks. */
-    PostgresProcess launchHeld(String image, Path directory, Consumer<String> log) throws IOException {
-        return tls.start(new PostgresProcess.Launch(
-                programs(image), user, directory, environment(directory), Map.of(), true, log));
+    PostgresProcess launchHeld(GenerationSpec spec) throws IOException {
+        run.ensureSocketDirectory(spec);
+        return start(spec.image(), run.pgdata(spec), Map.of(), true, logs.sink(spec));
+    }
+
+    /** Like {@link #launchHeld}, for a server whose generation is not known yet. */
+    PostgresProcess launchSpare(String image, Path directory) throws IOException {
+        run.reserveSocketDirectory(directory);
+        return start(image, directory, Map.of(), true, PostgresLog.sink(Map.of()));
+    }
+
+    private PostgresProcess start(
+            String image, Path directory, Map<String, String> parameters, boolean held, Consumer<String> log)
+            throws IOException {
+        PostgresProcess.Launch launch = new PostgresProcess.Launch(
+                programs(image), user, directory, environment(directory), parameters, held, log);
+        AllowedPaths access =
+                run.access(directory).and(images.access(image, directory)).reading(programs.libraries());
+        PostgresProcess server = tls.start(confinement.apply(launch, access));
+        MemoryLimit.killFirst(server.pid());
+        return server;
     }
 
     /** Lets a held server listen and start its first processes, in the generation's directory. */
@@ -164,7 +186,9 @@ final class PostgresLauncher {
     private Map<String, String> listenParameters(GenerationSpec spec, int port) throws IOException {
         Map<String, String> parameters = new HashMap<>();
         parameters.put("port", Integer.toString(port));
-        parameters.put("unix_socket_directories", ServerConfiguration.listItem(run.ensureSocketDirectory(spec)));
+        Path sockets = run.ensureSocketDirectory(spec);
+        SocketLogin.writeSecret(sockets, user);
+        parameters.put("unix_socket_directories", ServerConfiguration.listItem(sockets));
         // Operators see this name in the list of processes.
         parameters.put("cluster_name", spec.databaseId() + "/" + spec.generation());
         return parameters;

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.socket.SocketSecret;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -22,6 +23,11 @@ final class QuietSession implements AutoCloseable {
 
     private static final int PROTOCOL_3_0 = 3 << 16;
 
+    /** The length and the content of the message AuthenticationCleartextPassword. */
+    private static final long PASSWORD_REQUEST = (8L << 32) | 3;
+
+    private static final int REQUEST_BYTES = 1 + Long.BYTES;
+
     private final SocketChannel channel;
     private final DataInputStream in;
 
@@ -34,7 +40,7 @@ final class QuietSession implements AutoCloseable {
     static QuietSession open(Path socket, String database, String options) throws IOException {
         QuietSession session = new QuietSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
         try {
-            session.logIn(database, options);
+            session.logIn(database, options, SocketSecret.of(socket));
             return session;
         } catch (IOException e) {
             session.close();
@@ -42,8 +48,7 @@ final class QuietSession implements AutoCloseable {
         }
     }
 
-    /** The server knows the agent by its system user, and asks for no password. */
-    private void logIn(String database, String options) throws IOException {
+    private void logIn(String database, String options, String secret) throws IOException {
         byte[] parameters = terminated(String.join(
                 "\0",
                 "user\0" + BaseImages.SUPERUSER,
@@ -53,15 +58,25 @@ final class QuietSession implements AutoCloseable {
                 "options\0" + AgentSession.settings(options) + "\0"));
         int length = 2 * Integer.BYTES + parameters.length;
         send(ByteBuffer.allocate(length).putInt(length).putInt(PROTOCOL_3_0).put(parameters));
+        in.mark(REQUEST_BYTES);
+        if (in.readByte() == 'R' && in.readLong() == PASSWORD_REQUEST) {
+            send('p', secret);
+        } else {
+            in.reset();
+        }
         awaitReady();
     }
 
     /** Returns false if the command has failed. The session can then run the next one. */
     boolean execute(String command) throws IOException {
-        byte[] text = terminated(command);
-        int length = Integer.BYTES + text.length;
-        send(ByteBuffer.allocate(1 + length).put((byte) 'Q').putInt(length).put(text));
+        send('Q', command);
         return awaitReady();
+    }
+
+    private void send(char type, String content) throws IOException {
+        byte[] text = terminated(content);
+        int length = Integer.BYTES + text.length;
+        send(ByteBuffer.allocate(1 + length).put((byte) type).putInt(length).put(text));
     }
 
     /** Skips all messages up to ReadyForQuery, and returns whether none of them was an ErrorResponse. */

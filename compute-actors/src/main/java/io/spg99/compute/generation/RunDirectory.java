@@ -1,6 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.limit.LimitCounters;
+import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.CompanionDirectory;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.socket.UnixSocket;
 import java.io.File;
@@ -9,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
@@ -33,8 +37,14 @@ final class RunDirectory {
     private static final String TRASH_DIRECTORY = ".trash";
     private static final String COMMIT_LATENCY = ".commit-latency";
 
-    /** A file in PGDATA that names the socket directory, if that is not PGDATA itself. */
-    private static final String SOCKET_DIRECTORY = "spg99_socket_directory";
+    private static final String LONGEST_SOCKET = ".s.PGSQL.65535";
+
+    /** The socket directory of a server whose data directory has too long a path. */
+    private static final CompanionDirectory SOCKETS =
+            new CompanionDirectory("spg99_socket_directory", LONGEST_SOCKET, CompanionDirectory.TEMPORARY);
+
+    /** As long as the path of any generation of a database whose ID is a UUID. */
+    private static final String LONGEST_GENERATION = new UUID(0, 0) + "/" + Integer.MAX_VALUE;
 
     /** In postmaster.pid. */
     private static final int LINES_BEFORE_PORT = 3;
@@ -115,21 +125,47 @@ final class RunDirectory {
     /** Returns PGDATA if its path is short enough for a socket's name, or else a private directory elsewhere. */
     Path ensureSocketDirectory(GenerationSpec spec) throws IOException {
         Path pgdata = pgdata(spec);
-        Optional<Path> recorded = externalSocketDirectory(pgdata);
-        if (recorded.isPresent()) {
-            return recorded.get();
-        }
-        if (UnixSocket.fits(pgdata.resolve(".s.PGSQL.65535"))) {
+        if (fitsSocket(pgdata)) {
             return pgdata;
         }
-        Path directory = user.createShortPrivateDirectory();
-        user.record(pgdata.resolve(SOCKET_DIRECTORY), directory);
-        return directory;
+        Optional<Path> recorded = externalSocketDirectory(pgdata);
+        return recorded.isPresent() ? recorded.get() : SOCKETS.create(pgdata, user);
+    }
+
+    /** Gives a spare server a socket directory if it may need one, because a confined server can get none later. */
+    void reserveSocketDirectory(Path spare) throws IOException {
+        if (sparesNeedSocketDirectory()) {
+            SOCKETS.create(spare, user);
+        }
+    }
+
+    /** Returns true if a spare server would have a place for the socket of this generation. */
+    boolean spareHasSocketDirectory(GenerationSpec spec) {
+        return fitsSocket(pgdata(spec)) || sparesNeedSocketDirectory();
+    }
+
+    private boolean sparesNeedSocketDirectory() {
+        return !fitsSocket(root.resolve(LONGEST_GENERATION));
+    }
+
+    private static boolean fitsSocket(Path directory) {
+        return UnixSocket.fits(directory.resolve(LONGEST_SOCKET));
+    }
+
+    /** Returns what the server in {@code pgdata} may use of the run directory. */
+    AllowedPaths access(Path pgdata) throws IOException {
+        return AllowedPaths.NONE
+                .reading(tls())
+                .writing(
+                        commitLatency(),
+                        root.resolve(LimitCounters.FILE),
+                        externalSocketDirectory(pgdata).orElse(pgdata))
+                .connectingTo(sources());
     }
 
     /** The socket directory that was created outside {@code pgdata}, if there is one. */
     static Optional<Path> externalSocketDirectory(Path pgdata) throws IOException {
-        return OsUser.recorded(pgdata.resolve(SOCKET_DIRECTORY));
+        return SOCKETS.find(pgdata);
     }
 
     /** Returns the id after checking that it is safe as a file name. */

@@ -5,6 +5,7 @@ import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.TenantLog;
 import io.spg99.compute.slot.SlotLibrary;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.replication.ReplicationTarget;
@@ -203,15 +204,16 @@ final class ServerConfiguration {
     }
 
     /**
-     * The first line that matches a connection decides; there is no line without authentication. Roles of the owner's making come as he
-     * does; the Gateway has checked who they are.
+     * The first line that matches a connection decides. Every role may log in with the Gateway's certificate, because the
+     * Gateway has checked its password. A local login also needs the socket's secret.
      */
-    private static String hba(GenerationSpec spec) {
+    private String hba(GenerationSpec spec) {
         String database = quoteWord(spec.databaseName());
+        String local = SocketLogin.method(user);
         return """
-                local   all          %s  peer map=local
-                local   replication  %s  peer map=local
-                local   %s all  peer map=local
+                local   all          %s  %s
+                local   replication  %s  %s
+                local   %s all  %s
                 hostssl replication  %s  all  cert map=safekeeper
                 hostssl %s %s,%s all  reject
                 hostssl %s all all  cert map=gateway
@@ -220,8 +222,11 @@ final class ServerConfiguration {
                 host    replication  all  all  reject
                 """.formatted(
                         BaseImages.SUPERUSER,
+                        local,
                         WriterNames.SAFEKEEPER_ROLE,
+                        local,
                         database,
+                        local,
                         WriterNames.SAFEKEEPER_ROLE,
                         database,
                         BaseImages.SUPERUSER,

@@ -44,6 +44,11 @@ final class ServerPrograms {
         return statistics;
     }
 
+    /** The directory of the libraries that the servers of all builds load. */
+    Path libraries() {
+        return standard.platformLibraries();
+    }
+
     /** The directories of all builds. */
     List<Path> directories() {
         List<Path> directories = new ArrayList<>(List.of(standard.home()));

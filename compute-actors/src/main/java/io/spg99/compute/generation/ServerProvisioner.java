@@ -3,11 +3,9 @@ package io.spg99.compute.generation;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
-import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
@@ -89,9 +87,10 @@ final class ServerProvisioner implements AutoCloseable {
         // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
         boolean held = launcher.guarded() && !spec.prepareOnly();
         // The spare server has allocated its shared memory already, so it fits one profile and one wal_level only.
-        Optional<PostgresProcess> server = held && spec.profile().equals(spareProfile) && !spec.logical()
-                ? spares.take(spec.image(), programs, pgdata)
-                : Optional.empty();
+        Optional<PostgresProcess> server =
+                held && spec.profile().equals(spareProfile) && !spec.logical() && run.spareHasSocketDirectory(spec)
+                        ? spares.take(spec.image(), programs, pgdata)
+                        : Optional.empty();
         if (server.isEmpty()) {
             images.layOut(spec.image(), pgdata);
             if (spec.logical()) {
@@ -111,7 +110,7 @@ final class ServerProvisioner implements AutoCloseable {
             files.begin(pgdata);
             AgentStatus.of(spec, files.end(), Optional.empty()).write(pgdata);
             if (held && server.isEmpty()) {
-                server = Optional.of(launcher.launchHeld(spec.image(), pgdata, logs.sink(spec)));
+                server = Optional.of(launcher.launchHeld(spec));
                 launcher.proceed(server.get(), spec, port);
             }
             return new Directory(server, port, files);
@@ -124,7 +123,7 @@ final class ServerProvisioner implements AutoCloseable {
     private PostgresProcess launchSpare(String image, Path directory) throws IOException {
         images.layOut(image, directory);
         configuration.write(directory, image, spareProfile);
-        return launcher.launchHeld(image, directory, PostgresLog.sink(Map.of()));
+        return launcher.launchSpare(image, directory);
     }
 
     /** Ends the spare server. Blocks. */

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.OwnerRules;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
@@ -32,7 +33,7 @@ public final class WriterRules implements OwnerRules {
         this.standard = standard;
         this.images = images;
         this.config = config;
-        this.libraries = standard.home().resolveSibling("native");
+        this.libraries = standard.platformLibraries();
     }
 
     @Override
@@ -63,6 +64,7 @@ public final class WriterRules implements OwnerRules {
         @Override
         public String settings() throws IOException {
             String preloaded = Stream.of(
+                            SocketLogin.library(standard),
                             NativeLibrary.install(OwnerLibrary.NAME, libraries),
                             NativeLibrary.install("spg99_lz4", libraries),
                             memory.library())
@@ -97,6 +99,7 @@ public final class WriterRules implements OwnerRules {
         @Override
         public void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
                 throws SQLException {
+            MemoryLimit.killFirst(postmaster);
             groups.ifPresent(all -> all.limit(name, profile, postmaster));
             try (Connection agent = AgentSession.open(socket)) {
                 ManagedConfiguration.apply(agent, database, role, locale);

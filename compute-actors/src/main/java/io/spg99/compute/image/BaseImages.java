@@ -307,14 +307,16 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 && Files.isDirectory(pgdata)
                 && !ThinImage.isThin(pgdata)
                 && cached.spares().size() < MAX_SPARES) {
+            Path spare = cached.newSpare(random);
             try {
-                FileTree.restore(cached.files(), pgdata);
-                Path spare = cached.newSpare(random);
-                Files.move(pgdata, spare, StandardCopyOption.ATOMIC_MOVE);
+                // Landlock's rule follows the inode, so a process that has outlived its server keeps only the old one.
+                user.createPrivateDirectory(spare);
+                FileTree.moveContents(pgdata, spare);
+                FileTree.restore(cached.files(), spare);
                 cached.spares().add(spare);
-                return;
             } catch (FileSystemException e) {
-                LOG.debug("directory is no spare image any more: directory={}", pgdata, e);
+                LOG.debug("a directory cannot become a spare image: directory={}", pgdata, e);
+                FileTree.delete(spare);
             }
         }
         FileTree.delete(pgdata);

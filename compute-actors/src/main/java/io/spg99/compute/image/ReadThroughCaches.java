@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Timer;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.pages.HotBlocks;
 import io.spg99.storage.pages.PageSource;
+import io.spg99.storage.postgres.CompanionDirectory;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.BlockRange;
@@ -21,13 +22,11 @@ import io.spg99.storage.snapshot.SnapshotBlocks;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.SoftBasebackup;
-import io.spg99.storage.socket.UnixSocket;
 import io.spg99.storage.thread.FairThreads;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -91,10 +90,10 @@ public final class ReadThroughCaches implements AutoCloseable {
     private static final Duration WHOLE_LIMIT = Duration.ofSeconds(5);
 
     private final ReadThroughLibrary library;
-    private final Path place;
+    private final CompanionDirectory shared;
     private final OsUser user;
     private final ReadThroughSettings settings;
-    private final SecureRandom random = new SecureRandom();
+
     private final Map<Path, Cache> caches = new ConcurrentHashMap<>();
     private final Timer fetches;
 
@@ -180,7 +179,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     private ReadThroughCaches(
             ReadThroughLibrary library, Path place, OsUser user, ReadThroughSettings settings, MeterRegistry meters) {
         this.library = library;
-        this.place = place;
+        this.shared = new CompanionDirectory(RECORD, "socket", place);
         this.user = user;
         this.settings = settings;
         this.fetches = ReadThroughMetrics.register(this, meters);
@@ -191,13 +190,7 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     /** Makes a directory ready for a server that is started before anybody knows what it will read. */
     void layOut(Path directory) throws IOException {
-        Path shared = place.resolve(Long.toHexString(random.nextLong()));
-        if (UnixSocket.fits(shared.resolve("socket"))) {
-            user.createPrivateDirectory(shared);
-        } else {
-            shared = user.createShortPrivateDirectory();
-        }
-        user.record(directory.resolve(RECORD), shared);
+        shared.create(directory, user);
     }
 
     /** What a server over a directory that was laid out must have in its environment. */
@@ -205,12 +198,9 @@ public final class ReadThroughCaches implements AutoCloseable {
         return library.environment(requireShared(directory), directory);
     }
 
-    private static Optional<Path> shared(Path directory) throws IOException {
-        return OsUser.recorded(directory.resolve(RECORD));
-    }
-
-    private static Path requireShared(Path directory) throws IOException {
-        return shared(directory)
+    /** Returns the directory with the map and the socket of a directory that was laid out. */
+    Path requireShared(Path directory) throws IOException {
+        return shared.find(directory)
                 .orElseThrow(() -> new IOException("directory was not laid out: directory=" + directory));
     }
 
@@ -505,9 +495,9 @@ public final class ReadThroughCaches implements AutoCloseable {
                 threads.execute(() -> leave(cache, remembered));
             }
         }
-        Optional<Path> shared = shared(directory);
-        if (shared.isPresent()) {
-            FileTree.delete(shared.get());
+        Optional<Path> elsewhere = shared.find(directory);
+        if (elsewhere.isPresent()) {
+            FileTree.delete(elsewhere.get());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageSource;
 import io.spg99.storage.postgres.OsUser;
@@ -67,6 +68,15 @@ public final class SnapshotFiles implements StartFiles {
     @Override
     public Map<String, String> environment(Path directory) throws IOException {
         return caches.isPresent() ? caches.get().environment(directory) : Map.of();
+    }
+
+    @Override
+    public AllowedPaths access(String image, Path directory) throws IOException {
+        return caches.isPresent()
+                ? AllowedPaths.NONE
+                        .reading(images.files(image))
+                        .writing(caches.get().requireShared(directory))
+                : AllowedPaths.NONE;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -26,6 +27,11 @@ public interface StartFiles {
 
     /** What a server that is started over a directory that was laid out must have in its environment. Blocks. */
     Map<String, String> environment(Path directory) throws IOException;
+
+    /** Returns what a confined server over a directory that was laid out needs outside of it. Blocks. */
+    default AllowedPaths access(String image, Path directory) throws IOException {
+        return AllowedPaths.NONE;
+    }
 
     /**
      * The newest complete state of a timeline (all there is in object storage is in every later generation's history). Blocks.

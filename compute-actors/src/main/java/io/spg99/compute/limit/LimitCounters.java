@@ -17,7 +17,7 @@ import java.nio.file.Path;
 public final class LimitCounters {
 
     /** Servers find it relative to their data directory. */
-    private static final String FILE = ".limit-counters";
+    public static final String FILE = ".limit-counters";
 
     private static final int BYTES = 2 * Long.BYTES;
     private static final double NANOS_PER_SECOND = 1e9;

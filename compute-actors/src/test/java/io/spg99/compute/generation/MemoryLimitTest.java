@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -207,8 +206,6 @@ class MemoryLimitTest {
         MemoryLimit off = MemoryLimit.install(false, database.run);
         assertEquals(Optional.empty(), off.library());
         assertEquals("", off.setting(Profile.L1));
-        assertEquals(
-                Set.of("PG_OOM_ADJUST_FILE", "PG_OOM_ADJUST_VALUE"),
-                off.addTo(Map.of(), database.run).keySet());
+        assertEquals(Map.of(), off.addTo(Map.of(), database.run));
     }
 }

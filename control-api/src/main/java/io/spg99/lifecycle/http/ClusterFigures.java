@@ -26,6 +26,7 @@ public record ClusterFigures(
      * @param cpuLoad       from 0 to 1, over all CPUs of the machine
      * @param databases     how many are awake on the node
      * @param objectStorage {@code ok} or {@code failing}; null if the node does not use it, or has not tried it yet
+     * @param landlockAbi   0 if its PostgreSQL servers are not confined; null if it runs none
      */
     @JsonNaming(SnakeCaseStrategy.class)
     public record NodeFigures(
@@ -38,7 +39,34 @@ public record ClusterFigures(
             int databases,
             @Nullable String objectStorage,
             List<DiskFigures> disks,
-            List<CertificateFigures> certificates) {}
+            List<CertificateFigures> certificates,
+            @Nullable Integer landlockAbi) {
+        /** Without the Landlock ABI. */
+        public NodeFigures(
+                String name,
+                Instant reportedAt,
+                int cpus,
+                double cpuLoad,
+                long memoryBytes,
+                long memoryUsedBytes,
+                int databases,
+                @Nullable String objectStorage,
+                List<DiskFigures> disks,
+                List<CertificateFigures> certificates) {
+            this(
+                    name,
+                    reportedAt,
+                    cpus,
+                    cpuLoad,
+                    memoryBytes,
+                    memoryUsedBytes,
+                    databases,
+                    objectStorage,
+                    disks,
+                    certificates,
+                    null);
+        }
+    }
 
     @JsonNaming(SnakeCaseStrategy.class)
     public record DiskFigures(String name, long totalBytes, long freeBytes) {}

@@ -21,6 +21,7 @@ import io.spg99.gateway.session.BackendReport;
 import io.spg99.gateway.wire.BackendLogin;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.SqlError;
+import io.spg99.storage.socket.SocketSecret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -356,6 +357,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
         }
         switch (step) {
             case BackendLogin.Waiting waiting -> in.discardSomeReadBytes();
+            case BackendLogin.WantsPassword request -> sendSecret(ctx);
             case BackendLogin.LoggedIn loggedIn -> onLoggedIn(loggedIn, in, collected);
             case BackendLogin.Refused refused -> {
                 close();
@@ -363,6 +365,18 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
             }
             case BackendLogin.Unexpected unexpected -> fail(unexpected.what());
         }
+    }
+
+    /** Over TLS the certificate is the Gateway's proof, so a request for a password is a fault there. */
+    private void sendSecret(ChannelHandlerContext ctx) {
+        Optional<String> socket = lease.writer().socket();
+        if (socket.isEmpty() || ctx.pipeline().get(SslHandler.class) != null) {
+            fail("the backend asks for a password over TLS");
+            return;
+        }
+        ByteBuf out = ctx.alloc().buffer();
+        ClientMessages.password(out, SocketSecret.of(Path.of(socket.get())));
+        ctx.writeAndFlush(out);
     }
 
     private void onLoggedIn(BackendLogin.LoggedIn loggedIn, ByteBuf rest, ByteBuf collected) {

@@ -7,6 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.replication.ReplicationException;
+import io.spg99.storage.replication.ReplicationTarget;
+import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.safekeeper.WalFetch;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
@@ -154,6 +163,21 @@ class ClusterIT {
         try (Stream<Path> timelines = Files.list(cluster.bucket().resolve("timelines"))) {
             assertTrue(timelines.findAny().isPresent());
         }
+    }
+
+    @Test
+    @Order(0)
+    void givenTheKeyThatServersCanRead_whenItIsShownToASafekeeper_thenItOpensNoWal() {
+        int machine = MachineCluster.STORAGE_NODES.getFirst();
+        WalSource safekeeper =
+                new WalSource(SafekeeperId.ALL.getFirst(), cluster.machines().address(machine), 17356);
+        TlsIdentity servers = PlatformPki.files(cluster.data(1).resolve("pki"), TlsIdentity.COMPUTE);
+        ReplicationTarget target = WalFetch.target(safekeeper, new TimelineId("0".repeat(32)), servers, "test");
+
+        Throwable refusal = assertThrows(ReplicationException.class, () -> PgReplicationConnection.open(target))
+                .getCause();
+
+        assertTrue(String.valueOf(refusal).contains("does not allow reading WAL"), String.valueOf(refusal));
     }
 
     @Test

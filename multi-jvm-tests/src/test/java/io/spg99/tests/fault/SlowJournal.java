@@ -1,5 +1,6 @@
 package io.spg99.tests.fault;
 
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
@@ -48,7 +49,7 @@ final class SlowJournal implements AutoCloseable {
                                 + UnixSocketFactory.class.getName() + "&socketFactoryArg="
                                 + URLEncoder.encode(socket.toString(), StandardCharsets.UTF_8),
                         "spg99",
-                        "");
+                        SocketSecret.of(socket));
                 Statement statement = connection.createStatement()) {
             for (String sql : statements) {
                 statement.execute(sql);

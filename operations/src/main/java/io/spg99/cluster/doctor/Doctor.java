@@ -37,6 +37,7 @@ public final class Doctor {
         checks.add(new BucketCheck(target, true, clock));
         checks.add(new DiskCheck(target));
         checks.add(new CgroupCheck(target));
+        checks.add(new ConfinementCheck(target));
         checks.add(new BuildCheck(target, BuildDirectories.ofThisProcess()));
         checks.add(new CertificateCheck(target, clock));
         return run(checks, LIMIT);

@@ -291,7 +291,8 @@ final class Diagnosis {
                         .filter(disk -> disk.totalBytes() > 0)
                         .map(disk -> new DiskFigures(disk.name(), disk.totalBytes(), disk.freeBytes()))
                         .toList(),
-                report.certificates());
+                report.certificates(),
+                report.landlockAbi());
     }
 
     private long lag(String id) {

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.search.Search;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Publishes a node's measurements as metrics, and reads the lags that its databases publish. */
 final class NodeGauges {
@@ -47,6 +48,12 @@ final class NodeGauges {
 
     private static Tags tags(NodeReport.Disk disk) {
         return Tags.of("disk", disk.name());
+    }
+
+    @Nullable
+    Integer landlockAbi() {
+        Gauge abi = meters.find(NodeReport.LANDLOCK_GAUGE).gauge();
+        return abi == null ? null : Integer.valueOf((int) abi.value());
     }
 
     NodeReport.Lag lag() {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one {@link SelfCheck}. Nodes of different versions exchange it, so fields can only be added.
@@ -13,6 +14,7 @@ import java.util.Set;
  * @param safekeepers the names of the Safekeepers that run on the node, such as {@code sk1} or {@code g2-sk1}
  * @param faults      what is wrong by the node's own thresholds
  * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
+ * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  */
 public record NodeReport(
         String name,
@@ -25,10 +27,29 @@ public record NodeReport(
         List<String> safekeepers,
         Lag lag,
         List<Fault> faults,
-        Set<String> builds) {
+        Set<String> builds,
+        @Nullable Integer landlockAbi) {
+    /** A node that runs PostgreSQL registers this gauge, and its reports have the value. */
+    public static final String LANDLOCK_GAUGE = "spg99.confinement.landlock.abi";
 
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+    }
+
+    /** A report without the Landlock ABI. */
+    public NodeReport(
+            String name,
+            long member,
+            Load load,
+            int databases,
+            Storage objectStorage,
+            List<Disk> disks,
+            List<CertificateFigures> certificates,
+            List<String> safekeepers,
+            Lag lag,
+            List<Fault> faults,
+            Set<String> builds) {
+        this(name, member, load, databases, objectStorage, disks, certificates, safekeepers, lag, faults, builds, null);
     }
 
     /** A report without builds. */

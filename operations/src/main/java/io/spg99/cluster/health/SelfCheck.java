@@ -153,7 +153,8 @@ public final class SelfCheck implements AutoCloseable {
                 node.safekeepers(),
                 gauges.lag(),
                 List.copyOf(faults),
-                node.builds().get().map(PostgresBuilds::names).orElse(Set.of()));
+                node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
+                gauges.landlockAbi());
         gauges.show(report);
         return new Result(report, fitness.judge(disks, storage, now));
     }

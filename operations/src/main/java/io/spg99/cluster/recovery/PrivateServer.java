@@ -1,11 +1,14 @@
 package io.spg99.cluster.recovery;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.confinement.AllowedPaths;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -46,14 +49,21 @@ final class PrivateServer {
         Path sockets = user.createShortPrivateDirectory();
         try {
             layFiles(workspace, objects, sealed, pgdata);
+            PostgresBinaries programs =
+                    workspace.images().programs(sealed.image()).orElse(workspace.binaries());
             configure(user, pgdata, sockets);
-            PostgresProcess server = PostgresProcess.start(new PostgresProcess.Launch(
-                    workspace.images().programs(sealed.image()).orElse(workspace.binaries()),
+            SocketLogin.writeSecret(sockets, user);
+            PostgresProcess.Launch launch = new PostgresProcess.Launch(
+                    programs,
                     user,
                     pgdata,
-                    Map.of(),
+                    SocketLogin.library(programs)
+                            .map(library -> Map.of("shared_preload_libraries", '"' + library.toString() + '"'))
+                            .orElse(Map.of()),
                     false,
-                    PostgresLog.platformSink(Map.of("database", "recovered " + database))));
+                    PostgresLog.platformSink(Map.of("database", "recovered " + database)));
+            PostgresProcess server =
+                    PostgresProcess.start(workspace.confinement().apply(launch, AllowedPaths.NONE.writing(sockets)));
             try {
                 awaitReady(server);
                 try (Connection connection = AgentSession.open(

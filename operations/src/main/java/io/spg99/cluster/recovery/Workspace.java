@@ -6,6 +6,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.nodes.pageserver.BaseFiles;
 import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.nodes.pageserver.Sealer;
+import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
@@ -55,9 +56,10 @@ final class Workspace implements AutoCloseable {
         this.bucket = bucket;
         this.builds = site.builds(root.resolve("binaries"), user);
         this.binaries = builds.standard();
-        this.library = ReadThroughLibrary.install(binaries.home().resolveSibling("native"));
+        this.library = ReadThroughLibrary.install(binaries.platformLibraries());
         this.settings = PageserverSettings.defaults()
-                .withRedoDeadline(site.settings().getDuration("spg99.pageserver.redo-deadline"));
+                .withRedoDeadline(site.settings().getDuration("spg99.pageserver.redo-deadline"))
+                .withConfinement(Confinement.of(site.settings()));
         // Reading an image of an earlier release stores a copy of it.
         this.images = new BaseImages(builds, user, rehearse().objects(), root.resolve("images"));
         this.baseFiles = site.baseFiles(images);
@@ -148,6 +150,10 @@ final class Workspace implements AutoCloseable {
 
     PostgresBinaries binaries() {
         return binaries;
+    }
+
+    Confinement confinement() {
+        return settings.confinement();
     }
 
     OsUser user() {

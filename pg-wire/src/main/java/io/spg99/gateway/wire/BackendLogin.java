@@ -41,6 +41,11 @@ public final class BackendLogin {
         INSTANCE
     }
 
+    /** The backend asks for a password in clear text. */
+    public enum WantsPassword implements Step {
+        INSTANCE
+    }
+
     /** The first ReadyForQuery was there. The key is for cancel requests. */
     public record LoggedIn(int processId, int secretKey) implements Step {
         @Override
@@ -114,6 +119,9 @@ public final class BackendLogin {
 
     private static Optional<Step> onAuthentication(ByteBuf body) {
         int kind = body.readableBytes() >= Integer.BYTES ? body.readInt() : -1;
+        if (kind == Protocol.AUTH_CLEARTEXT) {
+            return Optional.of(WantsPassword.INSTANCE);
+        }
         return kind == Protocol.AUTH_OK
                 ? Optional.empty()
                 : Optional.of(new Unexpected("authentication request " + kind + " in place of AuthenticationOk"));

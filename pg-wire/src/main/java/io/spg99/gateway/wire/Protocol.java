@@ -52,7 +52,7 @@ public final class Protocol {
     public static final byte TERMINATE = 'X';
 
     // Backend messages.
-    static final byte AUTHENTICATION = 'R';
+    public static final byte AUTHENTICATION = 'R';
     static final byte BACKEND_KEY_DATA = 'K';
     public static final byte BIND_COMPLETE = '2';
     public static final byte CLOSE_COMPLETE = '3';
@@ -75,7 +75,7 @@ public final class Protocol {
 
     // Kinds of Authentication messages.
     static final int AUTH_OK = 0;
-    static final int AUTH_CLEARTEXT = 3;
+    public static final int AUTH_CLEARTEXT = 3;
     static final int AUTH_SASL = 10;
     static final int AUTH_SASL_CONTINUE = 11;
     static final int AUTH_SASL_FINAL = 12;

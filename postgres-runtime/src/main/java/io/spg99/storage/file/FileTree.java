@@ -148,6 +148,13 @@ public final class FileTree {
         restoreDirectory(original, copy, expected, actual);
     }
 
+    /** Renames everything in one directory into another on the same file system. */
+    public static void moveContents(Path from, Path to) throws IOException {
+        for (Path child : children(from)) {
+            Files.move(child, to.resolve(child.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
     private static void restoreDirectory(Path original, Path copy, ByteBuffer expected, ByteBuffer actual)
             throws IOException {
         Set<Path> directories = new HashSet<>();

@@ -2,6 +2,7 @@ package io.spg99.storage.postgres;
 
 import io.spg99.storage.file.FileTree;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,7 @@ import java.util.Set;
 public record OsUser(String name, int uid, int gid, boolean switched) {
 
     private static final int ROOT = 0;
+    private static final int LONGEST_PATH = 4096;
     private static final List<String> UNPRIVILEGED = List.of("postgres", "nobody");
 
     /** @throws IOException if we are root and there is no user to step down to, or no {@code setpriv} */
@@ -190,8 +192,11 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
-        String line = Files.readString(file);
-        return line.startsWith("/") && line.indexOf('\n') == line.length() - 1
+        String line;
+        try (InputStream in = Files.newInputStream(file)) {
+            line = new String(in.readNBytes(LONGEST_PATH), StandardCharsets.UTF_8);
+        }
+        return line.startsWith("/") && line.indexOf(0) < 0 && line.indexOf('\n') == line.length() - 1
                 ? Optional.of(Path.of(line.strip()))
                 : Optional.empty();
     }

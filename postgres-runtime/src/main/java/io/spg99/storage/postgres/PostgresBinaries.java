@@ -134,6 +134,11 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
         return home.resolve(layout.programs()).resolve(name);
     }
 
+    /** The directory for the platform's own native libraries and programs. */
+    public Path platformLibraries() {
+        return home.resolveSibling("native");
+    }
+
     /** Libraries of extensions. */
     public Path libraries() {
         return home.resolve(layout.libraries());

@@ -70,6 +70,7 @@ public final class PostgresProcess {
      * @param settings      override postgresql.conf; they are visible to everybody on this machine: no secrets
      * @param held          the server makes its memory and waits for {@link #proceed}; it must load the guard library
      * @param log           gets each line of the server's log, on a thread of its own
+     * @param wrapper       a command that gets the server's command as further arguments and executes it; may be empty
      */
     public record Launch(
             PostgresBinaries binaries,
@@ -78,11 +79,24 @@ public final class PostgresProcess {
             Map<String, String> environment,
             Map<String, String> settings,
             boolean held,
-            Consumer<String> log) {
-
+            Consumer<String> log,
+            List<String> wrapper) {
         public Launch {
             environment = Map.copyOf(environment);
             settings = Map.copyOf(settings);
+            wrapper = List.copyOf(wrapper);
+        }
+
+        /** Without a wrapper. */
+        public Launch(
+                PostgresBinaries binaries,
+                OsUser user,
+                Path dataDirectory,
+                Map<String, String> environment,
+                Map<String, String> settings,
+                boolean held,
+                Consumer<String> log) {
+            this(binaries, user, dataDirectory, environment, settings, held, log, List.of());
         }
 
         /** With the environment that every server has. */
@@ -162,7 +176,7 @@ public final class PostgresProcess {
     }
 
     private static List<String> command(Launch launch) {
-        List<String> command = new ArrayList<>();
+        List<String> command = new ArrayList<>(launch.wrapper());
         command.add(launch.binaries().program("postgres").toString());
         command.add("-D");
         command.add(launch.dataDirectory().toString());

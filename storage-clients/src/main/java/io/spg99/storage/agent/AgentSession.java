@@ -1,5 +1,6 @@
 package io.spg99.storage.agent;
 
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -78,6 +79,7 @@ public final class AgentSession {
     public static Connection open(Path socket, String database, String options, Duration limit) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("user", SUPERUSER);
+        properties.setProperty("password", SocketSecret.of(socket));
         properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
         properties.setProperty("socketFactoryArg", socket.toString());
         properties.setProperty("sslmode", "disable");

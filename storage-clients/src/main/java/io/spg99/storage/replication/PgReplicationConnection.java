@@ -1,6 +1,7 @@
 package io.spg99.storage.replication;
 
 import io.spg99.storage.machine.OwnAddresses;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.net.Socket;
@@ -58,6 +59,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
         Optional<Path> unixSocket = OwnAddresses.socket(target.host(), target.socket());
         if (unixSocket.isPresent()) {
             PGProperty.SSL_MODE.set(properties, "disable");
+            PGProperty.PASSWORD.set(properties, SocketSecret.of(unixSocket.get()));
             PGProperty.SOCKET_FACTORY_ARG.set(properties, unixSocket.get().toString());
         } else {
             IdentitySocketFactory.set(properties, target.identity());

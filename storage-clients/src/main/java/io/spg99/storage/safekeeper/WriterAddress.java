@@ -1,6 +1,8 @@
 package io.spg99.storage.safekeeper;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.spg99.storage.StorageMessage;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -9,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where a generation's PostgreSQL takes connections.
  *
+ * <p>The socket is sent under another name than before format 7. An older node cannot send the socket's secret, and
+ * uses TLS because it does not see the field.
+ *
  * @param host, port      TLS with client certificates
  * @param socketDirectory of its Unix socket, for who runs on the same machine as the same user; empty in what older versions
  *                        wrote
@@ -16,7 +21,13 @@ import org.jspecify.annotations.Nullable;
 public record WriterAddress(
         String host,
         int port,
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String socketDirectory) implements StorageMessage {
+
+        @JsonInclude(JsonInclude.Include.NON_NULL)
+        @JsonProperty("securedSocketDirectory")
+        @JsonAlias("socketDirectory")
+        @Nullable
+        String socketDirectory)
+        implements StorageMessage {
 
     /** One without a Unix socket. */
     public WriterAddress(String host, int port) {

@@ -2,6 +2,7 @@ package io.spg99.storage.safekeeper;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -116,6 +118,34 @@ class SerializationTest {
         assertTrue(attach.isFor(SK));
         assertEquals(List.of(), attach.former());
         assertEquals(List.of(), promised.stores());
+    }
+
+    /** An older node would connect without the socket's secret. */
+    @Test
+    void givenAUnixSocket_whenItIsSent_thenOnlyNewerNodesSeeItAndTheyAlsoReadTheOlderName() throws Exception {
+        Map<StorageMessage, String> olderNames = Map.of(
+                new WriterAddress("h", 1, "/run/1"),
+                "socketDirectory",
+                new WalSource(SK, "h", 1, "/run/1"),
+                "unixSocket");
+        CBORMapper mapper = new CBORMapper();
+        for (Map.Entry<StorageMessage, String> older : olderNames.entrySet()) {
+            check(older.getKey());
+            ObjectNode sent = (ObjectNode)
+                    mapper.readTree(SerializationExtension.get(KIT.system().classicSystem())
+                            .serialize(older.getKey())
+                            .get());
+            assertFalse(sent.has(older.getValue()), sent::toString);
+
+            sent.remove(List.of("securedSocketDirectory", "securedSocket")).put(older.getValue(), "/run/1");
+            assertEquals(
+                    older.getKey(),
+                    SerializationExtension.get(KIT.system().classicSystem())
+                            .deserialize(
+                                    mapper.writeValueAsBytes(sent),
+                                    older.getKey().getClass())
+                            .get());
+        }
     }
 
     private static Object without(StorageMessage message, String... fields) throws IOException {

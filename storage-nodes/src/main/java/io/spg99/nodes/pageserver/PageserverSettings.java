@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.confinement.Confinement;
 import java.time.Duration;
 
 /**
@@ -24,7 +25,49 @@ public record PageserverSettings(
         Duration delay,
         Duration bootLimit,
         Duration retryAfter,
-        Duration retention) {
+        Duration retention,
+        Confinement confinement) {
+
+    /** With the default confinement. */
+    public PageserverSettings(
+            int workers,
+            int sharedBuffersMb,
+            Duration redoDeadline,
+            long cacheLimit,
+            long walForSnapshot,
+            Duration mostAge,
+            Duration delay,
+            Duration bootLimit,
+            Duration retryAfter,
+            Duration retention) {
+        this(
+                workers,
+                sharedBuffersMb,
+                redoDeadline,
+                cacheLimit,
+                walForSnapshot,
+                mostAge,
+                delay,
+                bootLimit,
+                retryAfter,
+                retention,
+                Confinement.DEFAULT);
+    }
+
+    public PageserverSettings withConfinement(Confinement chosen) {
+        return new PageserverSettings(
+                workers,
+                sharedBuffersMb,
+                redoDeadline,
+                cacheLimit,
+                walForSnapshot,
+                mostAge,
+                delay,
+                bootLimit,
+                retryAfter,
+                retention,
+                chosen);
+    }
 
     public PageserverSettings withWalForSnapshot(long bytes) {
         return new PageserverSettings(
@@ -37,7 +80,8 @@ public record PageserverSettings(
                 delay,
                 bootLimit,
                 retryAfter,
-                retention);
+                retention,
+                confinement);
     }
 
     public PageserverSettings withRetention(Duration time) {
@@ -51,7 +95,8 @@ public record PageserverSettings(
                 delay,
                 bootLimit,
                 retryAfter,
-                time);
+                time,
+                confinement);
     }
 
     public PageserverSettings withRedoDeadline(Duration time) {
@@ -65,7 +110,8 @@ public record PageserverSettings(
                 delay,
                 bootLimit,
                 retryAfter,
-                retention);
+                retention,
+                confinement);
     }
 
     public static PageserverSettings defaults() {

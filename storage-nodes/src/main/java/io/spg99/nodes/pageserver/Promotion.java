@@ -2,6 +2,8 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.prepare.PreparationRun;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.confinement.AllowedPaths;
+import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
@@ -10,6 +12,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -17,10 +20,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only this program's system user
- * can connect, through a socket in a private directory. All methods block.
+ * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only this program
+ * can log in, with the secret of a socket in a private directory. All methods block.
  */
 final class Promotion {
 
@@ -45,7 +50,7 @@ final class Promotion {
      * Returns when the server has replayed exactly {@code wal} and accepts connections.
      *
      * @param deadline for the replay, and again for the shutdown
-     * @param moreSettings further lines of postgresql.conf
+     * @param libraries further ones for {@code shared_preload_libraries}; a preparation has a list of its own
      * @param preparation if present, the server has its limits, and admits other roles than the superuser
      */
     static Promotion start(
@@ -53,11 +58,12 @@ final class Promotion {
             PgWalDirectory wal,
             Path sockets,
             Duration deadline,
-            String moreSettings,
+            List<Path> libraries,
             Optional<PreparationRun> preparation)
             throws IOException {
         String settings = """
-                unix_socket_directories = '"%s"'
+                unix_socket_directories = '%s'
+                shared_preload_libraries = '%s'
                 port = 5432
                 # It would evaluate the tenant's index expressions, and change blocks that the new timeline can share.
                 autovacuum = off
@@ -66,7 +72,10 @@ final class Promotion {
                 wal_init_zero = off
                 log_min_error_statement = panic
                 """.formatted(
-                sockets.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\""));
+                        listItem(sockets),
+                        Stream.concat(SocketLogin.library(replay.programs()).stream(), libraries.stream())
+                                .map(Promotion::listItem)
+                                .collect(Collectors.joining(", ")));
         String roles = AgentSession.SUPERUSER;
         Map<String, String> environment = replay.files().environment();
         if (preparation.isPresent()) {
@@ -75,11 +84,12 @@ final class Promotion {
             environment = preparation.get().environment(environment, replay.pgdata());
         }
         replay.configure(
-                settings + moreSettings,
-                "local all " + roles + " peer map=local\n",
+                settings,
+                "local all " + roles + " " + SocketLogin.method(replay.user()) + "\n",
                 "local \"" + OsUser.own() + "\" " + roles + "\n");
+        SocketLogin.writeSecret(sockets, replay.user());
         CompletableFuture<Void> standby = new CompletableFuture<>();
-        PostgresProcess server = replay.start(environment, line -> {
+        PostgresProcess server = replay.start(environment, AllowedPaths.NONE.writing(sockets), line -> {
             if (line.endsWith(STANDBY)) {
                 standby.complete(null);
             }
@@ -91,6 +101,10 @@ final class Promotion {
         // A standby takes a record that it cannot read for the end of the WAL.
         wal.verifyHistory(wal.history().last().generation() + 1);
         return promotion;
+    }
+
+    private static String listItem(Path path) {
+        return '"' + path.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\"") + '"';
     }
 
     Path socket() {

@@ -24,6 +24,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -74,7 +75,12 @@ public final class RelationNames {
             }
             replay.layFiles(base);
             Promotion server = Promotion.start(
-                    replay, replay.takeWal(fetched, lineage, manifest.end()), sockets, deadline, "", Optional.empty());
+                    replay,
+                    replay.takeWal(fetched, lineage, manifest.end()),
+                    sockets,
+                    deadline,
+                    List.of(),
+                    Optional.empty());
             return query(server.socket(), deadline, files);
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);

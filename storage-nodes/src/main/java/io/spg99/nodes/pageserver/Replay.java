@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.confinement.AllowedPaths;
+import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
@@ -68,6 +70,10 @@ final class Replay implements AutoCloseable {
 
     PostgresBinaries programs() {
         return programs;
+    }
+
+    OsUser user() {
+        return shared.user();
     }
 
     Path pgdata() {
@@ -158,15 +164,23 @@ final class Replay implements AutoCloseable {
 
     /** @param observer also gets each line of the server's log */
     PostgresProcess start(Consumer<String> observer) throws IOException {
-        return start(files().environment(), observer);
+        return start(files().environment(), AllowedPaths.NONE, observer);
     }
 
-    /** @param environment must include that of {@link #files} */
-    PostgresProcess start(Map<String, String> environment, Consumer<String> observer) throws IOException {
+    /**
+     * @param environment must include that of {@link #files}
+     * @param more what the server may use beside its files
+     */
+    PostgresProcess start(Map<String, String> environment, AllowedPaths more, Consumer<String> observer)
+            throws IOException {
         Consumer<String> log =
                 PostgresLog.sink(Map.of("timeline", before.timeline().value()));
-        PostgresProcess started = PostgresProcess.start(new PostgresProcess.Launch(
-                programs, shared.user(), pgdata, environment, Map.of(), false, observer.andThen(log)));
+        PostgresProcess.Launch launch = new PostgresProcess.Launch(
+                programs, shared.user(), pgdata, environment, Map.of(), false, observer.andThen(log));
+        AllowedPaths access = more.reading(image, shared.binaries().platformLibraries())
+                .writing(files().shared().orElse(pgdata));
+        PostgresProcess started =
+                PostgresProcess.start(shared.settings().confinement().apply(launch, access));
         server = started;
         return started;
     }

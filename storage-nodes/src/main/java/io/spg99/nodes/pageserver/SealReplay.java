@@ -185,14 +185,12 @@ final class SealReplay {
     }
 
     /** A move runs the functions in the tenant's indexes, so they get the same limits as in a writer. */
-    private String settings(Replay replay) throws IOException {
+    private List<Path> libraries(Replay replay) throws IOException {
         if (request.build().isEmpty()) {
-            return "";
+            return List.of();
         }
-        return NativeLibrary.install("spg99_owner", replay.programs().home().resolveSibling("native"))
-                .map(library -> "shared_preload_libraries = '\"%s\"'\n"
-                        .formatted(library.toString().replace("'", "''")))
-                .orElse("");
+        return NativeLibrary.install("spg99_owner", replay.programs().platformLibraries()).stream()
+                .toList();
     }
 
     private long storeLogins(SealStatements.Kept kept) throws IOException {
@@ -229,7 +227,7 @@ final class SealReplay {
         Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
         Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
         try {
-            Promotion server = Promotion.start(replay, wal, sockets, deadline, settings(replay), preparation);
+            Promotion server = Promotion.start(replay, wal, sockets, deadline, libraries(replay), preparation);
             times.ended("replay");
             if (request.build().isPresent()) {
                 BuildChange.run(server.socket(), request.build().get(), deadline);

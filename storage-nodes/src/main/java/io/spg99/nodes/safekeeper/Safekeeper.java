@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -99,6 +100,13 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     /** @param diskFailed run every few seconds at least while the files of a timeline cannot be used; must not block */
     public static Behavior<SafekeeperCommand> create(
             SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed) throws IOException {
+        return create(settings, caughtUp, diskFailed, () -> true);
+    }
+
+    /** @param admitsCompute whether readers of WAL may use the certificate of PostgreSQL's servers; must not block */
+    public static Behavior<SafekeeperCommand> create(
+            SafekeeperSettings settings, Runnable caughtUp, Runnable diskFailed, BooleanSupplier admitsCompute)
+            throws IOException {
         SafekeeperStore store = SafekeeperStore.open(settings.directory());
         try {
             Map<TimelineId, ServedTimeline> served = new ConcurrentHashMap<>();
@@ -121,7 +129,8 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         public boolean open(TimelineId timeline) {
                             return sleepers.open(timeline);
                         }
-                    });
+                    },
+                    admitsCompute);
             Parts parts = new Parts(settings, store, seat, server, served, sleepers, diskFailed);
             return Behaviors.setup(context -> new Safekeeper(context, parts, known, caughtUp));
         } catch (IOException | RuntimeException e) {

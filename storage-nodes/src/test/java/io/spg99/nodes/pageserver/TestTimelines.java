@@ -32,6 +32,7 @@ import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
@@ -431,6 +432,7 @@ final class TestTimelines implements AutoCloseable {
         Properties properties = new Properties();
         properties.setProperty("user", BaseImages.SUPERUSER);
         properties.setProperty("sslmode", "disable");
+        properties.setProperty("password", SocketSecret.of(socket));
         properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
         properties.setProperty("socketFactoryArg", socket.toString());
         Connection connection = new Driver()

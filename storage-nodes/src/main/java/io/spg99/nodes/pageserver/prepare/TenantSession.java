@@ -5,6 +5,7 @@ import io.netty.buffer.Unpooled;
 import io.spg99.gateway.wire.ClientMessages;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.socket.SocketSecret;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -32,16 +33,19 @@ final class TenantSession implements AutoCloseable {
 
     private final SocketChannel channel;
     private final DataInputStream in;
+    private final String secret;
     private boolean inTransaction;
 
-    private TenantSession(SocketChannel channel) {
+    private TenantSession(SocketChannel channel, String secret) {
+        this.secret = secret;
         this.channel = channel;
         this.in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
     }
 
     /** @param options more settings, each with {@code -c} */
     static TenantSession open(Path socket, String database, String role, String options) throws IOException {
-        TenantSession session = new TenantSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)));
+        TenantSession session =
+                new TenantSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)), SocketSecret.of(socket));
         try {
             session.send(out -> ClientMessages.startup(
                     out,
@@ -103,6 +107,11 @@ final class TenantSession implements AutoCloseable {
                 byte[] fields = in.readNBytes(Math.min(length, ERROR_BYTES));
                 error = Optional.of(StatementError.parse(fields));
                 length -= fields.length;
+            } else if (type == Protocol.AUTHENTICATION) {
+                length -= Integer.BYTES;
+                if (in.readInt() == Protocol.AUTH_CLEARTEXT) {
+                    send(out -> ClientMessages.password(out, secret));
+                }
             } else if (type == Protocol.COPY_IN_RESPONSE) {
                 throw new SealRefusedException("a prepare script cannot use COPY FROM STDIN: use INSERT", false);
             }

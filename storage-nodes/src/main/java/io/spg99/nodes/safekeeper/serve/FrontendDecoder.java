@@ -86,6 +86,7 @@ final class FrontendDecoder extends ByteToMessageDecoder {
     private static FrontendMessage message(Frame frame) {
         return switch (frame.type()) {
             case Protocol.QUERY -> new FrontendMessage.Query(string(frame.body()));
+            case Protocol.PASSWORD -> new FrontendMessage.Password(string(frame.body()));
             case Protocol.COPY_DATA -> feedback(frame.body());
             case Protocol.COPY_DONE, Protocol.COPY_FAIL -> FrontendMessage.CopyDone.INSTANCE;
             case Protocol.TERMINATE -> FrontendMessage.Terminate.INSTANCE;

@@ -7,6 +7,13 @@ sealed interface FrontendMessage {
 
     record Startup(Map<String, String> parameters) implements FrontendMessage {}
 
+    record Password(String text) implements FrontendMessage {
+        @Override
+        public String toString() {
+            return "Password";
+        }
+    }
+
     record Query(String text) implements FrontendMessage {}
 
     /** Feedback of a standby; {@code replyRequested} asks for a keepalive. */

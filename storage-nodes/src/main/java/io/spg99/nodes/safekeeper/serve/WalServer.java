@@ -4,7 +4,6 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.ChannelPipeline;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
@@ -15,6 +14,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocket;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.Closeable;
@@ -23,8 +23,10 @@ import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,6 +65,24 @@ public final class WalServer implements Closeable {
     public static WalServer bind(
             String host, int port, Optional<Path> socket, TlsIdentity identity, WalTimelines timelines)
             throws IOException {
+        return bind(host, port, socket, identity, timelines, () -> true);
+    }
+
+    /**
+     * Like the other method.
+     *
+     * @param admitsCompute whether a client may use the certificate {@link TlsIdentity#COMPUTE}, whose key every
+     *     PostgreSQL server can read; must not block
+     */
+    public static WalServer bind(
+            String host,
+            int port,
+            Optional<Path> socket,
+            TlsIdentity identity,
+            WalTimelines timelines,
+            BooleanSupplier admitsCompute)
+            throws IOException {
+        byte[] secret = SocketSecret.generate();
         ServerTls tls = new ServerTls(identity);
         ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         EventLoopGroup group = new MultiThreadIoEventLoopGroup(THREADS, NioIoHandler.newFactory());
@@ -77,8 +97,12 @@ public final class WalServer implements Closeable {
                     protected void initChannel(SocketChannel channel) {
                         StartupDeadline deadline = admit(channel, connections);
                         channel.pipeline()
-                                .addLast(
-                                        new TlsNegotiation(tls, pipeline -> addSession(pipeline, deadline, timelines)));
+                                .addLast(new TlsNegotiation(
+                                        tls,
+                                        pipeline -> pipeline.addLast(
+                                                new FrontendDecoder(),
+                                                deadline.end(),
+                                                new WalSession(timelines, admitsCompute))));
                     }
                 });
         ServerBootstrap local = new ServerBootstrap()
@@ -88,14 +112,21 @@ public final class WalServer implements Closeable {
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        addSession(channel.pipeline(), admit(channel, connections), timelines);
+                        StartupDeadline deadline = admit(channel, connections);
+                        channel.pipeline()
+                                .addLast(
+                                        new FrontendDecoder(),
+                                        new SecretCheck(secret),
+                                        deadline.end(),
+                                        new WalSession(timelines, admitsCompute));
                     }
                 });
         try {
             Channel listener = bootstrap.bind(host, port).syncUninterruptibly().channel();
-            Optional<Path> usable = socket.filter(UnixSocket::fits);
+            Optional<Path> usable = socket.filter(UnixSocket::fits).filter(path -> store(secret, path));
             if (usable.isPresent()) {
                 Files.deleteIfExists(usable.get());
+
                 local.bind(UnixDomainSocketAddress.of(usable.get())).syncUninterruptibly();
             }
             return new WalServer(group, connections, listener, usable);
@@ -106,6 +137,22 @@ public final class WalServer implements Closeable {
             // Netty throws the bind's IOException undeclared.
             group.shutdownGracefully(0, 1, TimeUnit.SECONDS);
             throw new IOException("cannot listen: host=" + host + " port=" + port + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** A Safekeeper must also start on a full disk. Its local clients then use TLS. */
+    private static boolean store(byte[] secret, Path socket) {
+        try {
+            Path file = socket.resolveSibling(SocketSecret.FILE);
+            Files.deleteIfExists(file);
+            Files.write(
+                    Files.createFile(
+                            file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"))),
+                    secret);
+            return true;
+        } catch (IOException e) {
+            LOG.warn("cannot store the secret of the Unix socket, so only TLS is served: {}", e.toString());
+            return false;
         }
     }
 
@@ -121,10 +168,6 @@ public final class WalServer implements Closeable {
         return deadline;
     }
 
-    private static void addSession(ChannelPipeline pipeline, StartupDeadline deadline, WalTimelines timelines) {
-        pipeline.addLast(new FrontendDecoder(), deadline.end(), new WalSession(timelines));
-    }
-
     /** The Unix socket, if there is one. */
     public Optional<Path> socket() {
         return socket;
@@ -137,6 +180,8 @@ public final class WalServer implements Closeable {
     @Override
     public void close() {
         listener.close();
+        // An earlier release refuses a directory that has this file.
+        socket.ifPresent(path -> path.resolveSibling(SocketSecret.FILE).toFile().delete());
         // A loop that is told to end while it runs a task closes none of its channels.
         connections.close().addListener(closed -> group.shutdownGracefully(0, 2, TimeUnit.SECONDS));
     }

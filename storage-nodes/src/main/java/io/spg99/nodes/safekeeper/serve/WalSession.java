@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.naming.InvalidNameException;
@@ -87,6 +88,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     private static final Logger LOG = LoggerFactory.getLogger(WalSession.class);
 
     private final WalTimelines timelines;
+    private final BooleanSupplier admitsCompute;
     private final Runnable wake = this::wakeUp;
 
     private @Nullable ChannelHandlerContext channel;
@@ -106,7 +108,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
 
     private @Nullable ScheduledFuture<?> keepalives;
 
-    WalSession(WalTimelines timelines) {
+    WalSession(WalTimelines timelines, BooleanSupplier admitsCompute) {
+        this.admitsCompute = admitsCompute;
         this.timelines = timelines;
     }
 
@@ -119,6 +122,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     protected void channelRead0(ChannelHandlerContext context, FrontendMessage message) {
         switch (message) {
             case FrontendMessage.Startup startup -> onStartup(context, startup.parameters());
+            case FrontendMessage.Password password -> fatal(context, "08P01", "a password is not expected now");
             case FrontendMessage.Query query -> onQuery(context, query.text());
             case FrontendMessage.Feedback feedback -> onFeedback(context, feedback);
             case FrontendMessage.CopyDone done -> onCopyDone(context);
@@ -133,6 +137,12 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         String replication = parameters.getOrDefault("replication", "").toLowerCase(Locale.ROOT);
         if (!List.of("true", "on", "yes", "1").contains(replication)) {
             fatal(context, "28000", "only physical replication connections are served here");
+            return;
+        }
+        if (context.pipeline().get(SslHandler.class) != null
+                && commonName(context).equals(TlsIdentity.COMPUTE)
+                && !admitsCompute.getAsBoolean()) {
+            fatal(context, "28000", "the certificate of a PostgreSQL server does not allow reading WAL");
             return;
         }
         boolean opens = timelineId(user).filter(timelines::open).isPresent();
@@ -166,7 +176,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         reply(context, out);
     }
 
-    /** Only processes of our own user reach the Unix socket. They also have all our keys, so their name is trusted. */
+    /** A process that can read the socket's secret can also read the node's keys, so the name that it gives is trusted. */
     private static boolean isSafekeeper(String applicationName) {
         return SafekeeperId.ALL.stream().anyMatch(id -> id.value().equals(applicationName));
     }

@@ -14,10 +14,13 @@ import io.spg99.nodes.safekeeper.serve.ServedTimeline;
 import io.spg99.nodes.safekeeper.serve.WalServer;
 import io.spg99.nodes.safekeeper.serve.WalTimelines;
 import io.spg99.storage.replication.IdentitySocketFactory;
+import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -42,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +66,7 @@ class WalServerTest {
     private FakeWal wal;
     private ServedTimeline served;
     private WalServer server;
+    private final AtomicBoolean admitsCompute = new AtomicBoolean(true);
 
     @BeforeEach
     void serve() throws Exception {
@@ -81,7 +86,8 @@ class WalServerTest {
                 0,
                 Optional.of(directory.resolve("wal.sock")),
                 pki.issue(TlsIdentity.SAFEKEEPER),
-                id -> id.equals(timeline) ? Optional.of(served) : Optional.empty());
+                id -> id.equals(timeline) ? Optional.of(served) : Optional.empty(),
+                admitsCompute::get);
     }
 
     @AfterEach
@@ -121,6 +127,37 @@ class WalServerTest {
         byte[] bytes = new byte[(int) to.minus(from)];
         wal.slice(from, to).get(bytes);
         return bytes;
+    }
+
+    @Test
+    void givenNoOlderNode_whenTheCertificateOfPostgresIsShown_thenItGetsNoWal() throws Exception {
+        admitsCompute.set(false);
+        WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", server.port());
+
+        assertRefused(source, TlsIdentity.COMPUTE, "does not allow reading WAL");
+        open(source, TlsIdentity.MEMBER).close();
+    }
+
+    @Test
+    void givenAWrongSecret_whenTheUnixSocketIsUsed_thenTheLoginIsRefused() throws Exception {
+        Path socket = server.socket().orElseThrow();
+        WalSource source = new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", 1, socket.toString());
+        open(source, TlsIdentity.MEMBER).close();
+
+        Files.write(socket.resolveSibling(SocketSecret.FILE), SocketSecret.generate());
+
+        assertRefused(source, TlsIdentity.MEMBER, "needs the socket's secret");
+    }
+
+    private ReplicationConnection open(WalSource source, String identity) throws Exception {
+        return PgReplicationConnection.open(
+                WalFetch.target(source, wal.base().timeline(), pki.issue(identity), "test"));
+    }
+
+    private void assertRefused(WalSource source, String identity, String words) {
+        Throwable cause = assertThrows(ReplicationException.class, () -> open(source, identity))
+                .getCause();
+        assertTrue(String.valueOf(cause).contains(words), String.valueOf(cause));
     }
 
     @Test

@@ -1,0 +1,134 @@
+package io.spg99.storage.confinement;
+
+import com.typesafe.config.Config;
+import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.Programs;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * Starts servers through the program {@code spg99_confine}, which applies the kernel's Landlock and then becomes
+ * {@code postgres}. Where that is impossible, servers run unconfined, unless {@code minAbi} forbids it.
+ *
+ * @param minAbi   the oldest Landlock ABI with which servers may run; 0 also admits a kernel without Landlock
+ * @param readable the operator's further paths, which every server may read
+ */
+public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
+    public static final Confinement DEFAULT = new Confinement(true, 0, List.of());
+
+    private static final String PROGRAM = "spg99_confine";
+    private static final Duration PROBE_LIMIT = Duration.ofSeconds(30);
+
+    /** By the directory that was probed. */
+    private static final Map<Path, Integer> ABIS = new ConcurrentHashMap<>();
+
+    public Confinement {
+        readable = List.copyOf(readable);
+    }
+
+    public static Confinement of(Config root) {
+        Config settings = root.getConfig("spg99.confinement");
+        return new Confinement(
+                settings.getBoolean("enabled"),
+                settings.getInt("min-landlock-abi"),
+                settings.getStringList("readable-paths").stream().map(Path::of).toList());
+    }
+
+    /**
+     * Returns the Landlock ABI that confines servers, or 0 if they run unconfined. Blocks at the first call.
+     *
+     * @param directory gets the program, and is on the servers' file system
+     * @throws TooOldException if the result is below {@code minAbi}
+     */
+    public int abi(Path directory) throws IOException {
+        int abi = enabled ? probe(directory) : 0;
+        if (abi < minAbi) {
+            throw new TooOldException(
+                    "spg99.confinement.min-landlock-abi is %d, but %s".formatted(minAbi, describe(abi)));
+        }
+        return abi;
+    }
+
+    /** Says what a result of {@link #abi} means, as the clause of a sentence. */
+    public String describe(int abi) {
+        if (abi > 0) {
+            return "servers are confined with Landlock ABI " + abi;
+        }
+        return "servers are not confined, because "
+                + (enabled
+                        ? "the kernel or the file system has no Landlock, or SPG99 was built without a C compiler"
+                        : "spg99.confinement.enabled is false");
+    }
+
+    private static int probe(Path directory) throws IOException {
+        Integer abi = ABIS.get(directory);
+        if (abi == null) {
+            Optional<Path> program = NativeLibrary.install(PROGRAM, directory);
+            abi = program.isEmpty() ? 0 : ask(program.get(), directory.toAbsolutePath());
+            ABIS.put(directory, abi);
+        }
+        return abi;
+    }
+
+    private static int ask(Path program, Path directory) throws IOException {
+        List<String> command = List.of(program.toString(), "--probe", directory.toString());
+        // The dynamic linker may print warnings before the answer.
+        return Integer.parseInt(Programs.run(command, PostgresProcess.environment(), "", PROBE_LIMIT)
+                .lines()
+                .toList()
+                .getLast());
+    }
+
+    /**
+     * Returns a launch of the same server that can use only {@code access}, its data directory, and what every server
+     * needs. Blocks briefly.
+     */
+    public PostgresProcess.Launch apply(PostgresProcess.Launch launch, AllowedPaths access) throws IOException {
+        Path libraries = launch.binaries().platformLibraries();
+        if (abi(libraries) == 0) {
+            return launch;
+        }
+        List<String> wrapper = new ArrayList<>();
+        wrapper.add(NativeLibrary.install(PROGRAM, libraries).orElseThrow().toString());
+        wrapper.addAll(CommonAccess.of(launch.binaries())
+                .and(access)
+                .reading(readable.toArray(Path[]::new))
+                .reading(preloaded(launch))
+                .writing(launch.dataDirectory())
+                .rules());
+        launch.environment().forEach((name, value) -> wrapper.add("e:" + name + "=" + value));
+        wrapper.add("--");
+        return new PostgresProcess.Launch(
+                launch.binaries(),
+                launch.user(),
+                launch.dataDirectory(),
+                Map.of(),
+                launch.settings(),
+                launch.held(),
+                launch.log(),
+                wrapper);
+    }
+
+    private static Path[] preloaded(PostgresProcess.Launch launch) {
+        return Stream.of(launch.environment().getOrDefault("LD_PRELOAD", "").split(":"))
+                .map(launch.dataDirectory()::resolve)
+                .toArray(Path[]::new);
+    }
+
+    /** The operator has required a Landlock ABI that this machine does not offer. */
+    public static final class TooOldException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private TooOldException(String message) {
+            super(message);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package io.spg99.storage.confinement;
+
+import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.socket.SocketSecret;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Makes a PostgreSQL server ask the clients of its Unix socket for a {@link SocketSecret}. All methods block. */
+public final class SocketLogin {
+    private SocketLogin() {}
+
+    /** Returns the library for {@code shared_preload_libraries}; empty if it was not built. */
+    public static Optional<Path> library(PostgresBinaries binaries) throws IOException {
+        return NativeLibrary.install("spg99_socket", binaries.platformLibraries());
+    }
+
+    /** Gives the server's socket directory a new secret. Call it before the server listens. */
+    public static void writeSecret(Path sockets, OsUser user) throws IOException {
+        user.writePrivate(sockets.resolve(SocketSecret.FILE), SocketSecret.generate());
+    }
+
+    /**
+     * Returns the method for {@code pg_hba.conf}, which is checked before the secret. Peer authentication, with the map
+     * {@code local}, keeps even unconfined servers out if the platform runs as root. Otherwise it would check no more
+     * than the socket's permissions do, and would need a directory of users that a confined server may not reach.
+     */
+    public static String method(OsUser user) {
+        return user.switched() ? "peer map=local" : "trust";
+    }
+}

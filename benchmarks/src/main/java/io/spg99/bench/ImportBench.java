@@ -97,7 +97,8 @@ final class ImportBench extends Benchmark {
 
         /** Also ends the Pageserver's work on it, which would otherwise slow down the next measurement. */
         void deleteDatabase() throws IOException, InterruptedException {
-            ImportCommands.run(db("delete", "--force", "--yes", "--wait", "--timeout", LIMIT.toMinutes() + "m"));
+            ImportCommands.run(
+                    db("delete", "--force", "--purge", "--yes", "--wait", "--timeout", LIMIT.toMinutes() + "m"));
         }
     }
 

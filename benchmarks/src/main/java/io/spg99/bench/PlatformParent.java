@@ -140,7 +140,7 @@ final class PlatformParent implements Parent {
 
     private void delete(JsonNode made) {
         String branch = made.path("name").asText();
-        accepted(api.delete(list + "/" + branch + "?force=true"));
+        accepted(api.delete(list + "/" + branch + "?force=true&purge=true"));
         api.awaitDatabase(tenant, branch, LIMIT, database -> !database.has("state"));
     }
 

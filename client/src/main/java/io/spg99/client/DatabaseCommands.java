@@ -39,8 +39,9 @@ final class DatabaseCommands {
         return List.of(
                 Command.of("db list", "[TENANT]", "List all databases, or those of one tenant.", DatabaseCommands::list)
                         .option("--state STATE", "List only databases in this state, such as stopped, ready or error.")
+                        .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
-                        .examples("", "acme --state ready"),
+                        .examples("", "acme --state ready", "--deleted"),
                 SettingOptions.addTo(Watch.optional(Command.of(
                                 "db create",
                                 "TENANT/DB",
@@ -97,15 +98,8 @@ final class DatabaseCommands {
                 IntegrityCommands.damage(),
                 BranchCommands.rotate(),
                 RequiredScriptCommand.command(),
-                Watch.optional(Command.of(
-                                        "db delete",
-                                        "TENANT/DB",
-                                        "Delete a database, its data and its history. Its branches stay.",
-                                        DatabaseCommands::delete)
-                                .option("--force", "Delete it even if clients are connected.")
-                                .option("--if-exists", "Succeed if there is no such database.")
-                                .option("-y, --yes", "Do not ask for confirmation."))
-                        .examples("acme/shop", "acme/shop --force --yes"));
+                DeletionCommands.delete(),
+                DeletionCommands.undelete());
     }
 
     /** The action is a lambda, because a method reference would load its class at the start of every command. */
@@ -153,6 +147,10 @@ final class DatabaseCommands {
     }
 
     private static void list(Call call) {
+        if (call.has("--deleted")) {
+            DeletionCommands.list(call);
+            return;
+        }
         Optional<String> state = call.value("--state");
         if (call.has("--watch")) {
             Watch.untilInterrupted(call, output -> print(output, databases(call, state)));
@@ -312,52 +310,5 @@ final class DatabaseCommands {
     private static void finish(Call call, Json accepted, Predicate<Json> done) {
         DatabaseSummary.print(
                 call.output(), Watch.wanted(call) ? Watch.database(call, call.database(), accepted, done) : accepted);
-    }
-
-    private static void delete(Call call) {
-        DatabaseName name = call.database();
-        Json database = call.has("--if-exists")
-                ? call.api().find(name.path()).orElse(Json.NULL)
-                : call.api().get(name.path());
-        if (database.isNull()) {
-            call.caller().say("There is no database %s, so nothing was deleted.".formatted(name));
-            return;
-        }
-        String staying = branchesThatStay(call, database);
-        call.confirm("Delete database %s on %s and all its data?%s"
-                .formatted(name, call.api().server().url(), staying.isEmpty() ? "" : " " + staying));
-        if (!database.get(ImportApi.FIELD).isNull()) {
-            FollowCommands.beforeDeletion(call, database);
-        }
-        // The session that has cleaned the source may still count as a client.
-        boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
-        String force = call.has("--force") || following ? "true" : "";
-        String path = Api.query(name.path(), "force", force);
-        // An earlier deletion may have ended since the database was read.
-        Json deleted = call.has("--if-exists")
-                ? call.api().deleteIfExists(path).orElse(database)
-                : call.api().call("DELETE", path, Json.NULL);
-        if (Watch.wanted(call)) {
-            Watch.gone(call, database);
-        }
-        if (!staying.isEmpty()) {
-            call.caller().say(staying);
-        }
-        call.output().one(deleted);
-    }
-
-    /** Returns a sentence, or nothing if the database has no branches. */
-    private static String branchesThatStay(Call call, Json database) {
-        // An older server has no such filter.
-        if (!database.has("parent")) {
-            return "";
-        }
-        DatabaseName name = call.database();
-        List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
-                .filter(branch -> branch.get("parent_id").equals(database.get("id")))
-                .filter(branch -> !branch.get("state").text().equals("deleting"))
-                .map(branch -> branch.get("name").text())
-                .toList();
-        return branches.isEmpty() ? "" : "Its branches stay, with their data: %s.".formatted(Cells.some(branches));
     }
 }

@@ -6,8 +6,8 @@ import io.spg99.settings.Rule.Trait;
 import java.util.List;
 
 /**
- * Finds, before {@code spg99 apply} changes anything, what the server would refuse because of the key, the plan or open
- * connections. A check is left out if the server does not tell what it needs.
+ * Finds, before {@code spg99 apply} changes anything, what the server would refuse because of the key, the plan, protection
+ * or open connections. A check is left out if the server does not tell what it needs.
  */
 final class Preflight {
 
@@ -20,6 +20,7 @@ final class Preflight {
         }
         api.find("/v2/keys/current").ifPresent(key -> changes.forEach(change -> checkRights(api, key, change)));
         checkPlan(api, changes);
+        changes.stream().filter(Change::deletes).forEach(change -> checkUnprotected(api, change));
         changes.stream()
                 .filter(change -> change.kind() == Kind.DELETE_DATABASE)
                 .forEach(change -> checkUnused(api, change));
@@ -102,6 +103,13 @@ final class Preflight {
 
     private static long count(List<Change> changes, Kind kind) {
         return changes.stream().filter(change -> change.kind() == kind).count();
+    }
+
+    private static void checkUnprotected(Api api, Change change) {
+        List<Json> doomed = change.kind() == Kind.DELETE_TENANT
+                ? api.all(Api.path("v2", "tenants", change.name(), "dbs"))
+                : api.find(change.path()).stream().toList();
+        doomed.forEach(DeletionCommands::requireUnprotected);
     }
 
     private static void checkUnused(Api api, Change change) {

@@ -31,6 +31,7 @@ final class Refusals {
     /** Returns the message of a request that was refused, in the terms of {@code command}. */
     static String reworded(Command command, String message) {
         String text = message.replace("GET /v2/health says", "'spg99 status' says")
+                .replace("GET /v2/dbs?deleted=true lists", "'spg99 db list --deleted' lists")
                 .replace("GET /v2/tenants lists", "'spg99 tenant list' lists")
                 .replaceFirst("GET /v2/tenants/([\\w$-]+)/dbs/([\\w$-]+) ", "'spg99 db show $1/$2' ")
                 .replaceFirst("must be an array (?:of words|with values)", "takes values")

@@ -28,6 +28,7 @@ final class TenantCommands {
                         .examples("acme"),
                 Command.of("tenant delete", "TENANT", "Delete a tenant.", TenantCommands::delete)
                         .option("--cascade", "Also delete all its databases.")
+                        .option("--purge", "Remove the data of its databases for good, also of deleted ones.")
                         .option("-y, --yes", "Do not ask for confirmation.")
                         .examples("acme", "acme --cascade --yes"),
                 Command.of(
@@ -70,14 +71,22 @@ final class TenantCommands {
 
     private static void delete(Call call) {
         String cascade = call.has("--cascade") ? "true" : "";
-        call.api().get(path(call));
-        call.confirm("Delete tenant %s%s on %s?"
+        String purge = call.has("--purge") ? "true" : "";
+        // A purge also finds a tenant that is deleted already.
+        boolean exists = !(purge.isEmpty()
+                        ? call.api().get(path(call))
+                        : call.api().find(path(call)).orElse(Json.NULL))
+                .isNull();
+        call.confirm("Delete tenant %s%s on %s%s?"
                 .formatted(
                         call.argument(0),
                         cascade.isEmpty() ? "" : " with all of its databases",
-                        call.api().server().url()));
-        List<Json> databases = cascade.isEmpty() ? List.of() : call.api().all(path(call) + "/dbs");
-        call.output().one(call.api().call("DELETE", Api.query(path(call), "cascade", cascade), Json.NULL));
+                        call.api().server().url(),
+                        purge.isEmpty() ? "" : ", and remove all its data for good"));
+        List<Json> databases =
+                cascade.isEmpty() || !exists ? List.of() : call.api().all(path(call) + "/dbs");
+        call.output()
+                .one(call.api().call("DELETE", Api.query(path(call), "cascade", cascade, "purge", purge), Json.NULL));
         FollowCommands.sayWhatRemains(call, databases);
     }
 

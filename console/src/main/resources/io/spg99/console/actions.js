@@ -1,9 +1,9 @@
 // What can be done to a database, wherever it is shown.
 
-import { get, pathOf, post, remove } from './api.js';
+import { pathOf, post } from './api.js';
 import { profileText } from './profiles.js';
 import { may } from './rights.js';
-import { askByName, attempt, say } from './ui.js';
+import { attempt, say } from './ui.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').Database} Database */
@@ -52,26 +52,8 @@ export function scale(database, profile) {
  * @param {Database} database
  * @param {() => void} then
  */
-export async function askToDelete(database, then) {
-  const connections = database.active_connections;
-  const query = new URLSearchParams({ parent: database.name, limit: '1' });
-  const branches = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 }));
-  const hints = [
-    t('delete_database_hint', database),
-    database.import?.status === 'following' && (await import('./moving-in.js')).deleteWarning(database),
-    connections > 0 && t('delete_connected', { count: connections }),
-    branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
-  ];
-  askByName({
-    title: t('delete_database', database),
-    hint: hints.filter(Boolean).join(' '),
-    name: database.name,
-    work: async () => {
-      await remove(`${pathOf(database)}?force=true`);
-      say(t('deleting_database', database));
-      then();
-    },
-  });
+export function askToDelete(database, then) {
+  return attempt(async () => (await import('./deleting.js')).askToDelete(database, then));
 }
 
 /** @param {Database} database */

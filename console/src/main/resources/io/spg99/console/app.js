@@ -55,6 +55,8 @@ function pageFor() {
   switch (first) {
     case 'tenants':
       return new LaterPage(async () => new (await import('./tenants.js')).TenantsPage());
+    case 'deleted':
+      return new LaterPage(async () => new (await import('./deleted.js')).DeletedPage());
     case 'keys':
       return new LaterPage(async () => new (await import('./keys.js')).KeysPage());
     case 'usage':

@@ -53,6 +53,9 @@
  * @property {BroughtBack | null} brought_back
  * @property {{schema_only: boolean, prepare_sha256: string | null, required_prepare_sha256: string | null} | null} prepared
  * @property {boolean} restoring
+ * @property {boolean} [protected]
+ * @property {string | null} deleted_at
+ * @property {string | null} purge_at until when a deleted database can be undeleted
  * @property {UnfinishedImport | null} [import]
  * @property {string | null} [postgres_build]
  * @property {number} [safekeeper_group]

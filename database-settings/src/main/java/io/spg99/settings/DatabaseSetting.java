@@ -96,6 +96,12 @@ public enum DatabaseSetting {
             GUARDED_WHEN_ON,
             new Guard("can_delete", "lets SQL drop the database"),
             new OldestFormat(7)),
+    PROTECTED(
+            new ValueType.Flag(),
+            "false",
+            "Whether every deletion, expiry and reset is refused.",
+            new Guard("can_delete", "allows its deletion"),
+            new OldestFormat(7)),
     LOCALE(
             new SortOrder(),
             SortOrder.CODE_POINTS,

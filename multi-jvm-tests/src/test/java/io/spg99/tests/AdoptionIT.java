@@ -203,7 +203,9 @@ class AdoptionIT {
     }
 
     private void deleteTenant(String name) {
-        assertEquals(202, api.delete("/v2/tenants/" + name + "?cascade=true").status());
+        assertEquals(
+                202,
+                api.delete("/v2/tenants/" + name + "?cascade=true&purge=true").status());
         Awaitility.await("the tenant is gone")
                 .atMost(Limits.HANG)
                 .until(() -> api.get("/v2/tenants/" + name).status() == 404);

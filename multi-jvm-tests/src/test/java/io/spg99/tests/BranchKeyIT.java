@@ -84,7 +84,7 @@ class BranchKeyIT {
 
     @AfterEach
     void deleteTheTenant() {
-        expect(202, admin, "DELETE", "/v2/tenants/" + tenant + "?cascade=true", "");
+        expect(202, admin, "DELETE", "/v2/tenants/" + tenant + "?cascade=true&purge=true", "");
         await().atMost(Limits.HANG)
                 .until(() -> admin.get("/v2/tenants/" + tenant).status() == 404);
     }

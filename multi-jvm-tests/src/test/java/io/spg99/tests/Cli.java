@@ -107,6 +107,6 @@ public final class Cli {
 
     /** Deletes a database if it exists, and does not wait. */
     public void delete(String database) {
-        dev.api().delete("/v2/tenants/%s/dbs/%s?force=true".formatted(dev.get("tenant"), database));
+        dev.api().delete("/v2/tenants/%s/dbs/%s?force=true&purge=true".formatted(dev.get("tenant"), database));
     }
 }

@@ -93,7 +93,11 @@ class ClientIT {
             "operations T/shop O",
             "db stop T/shop --wait O",
             "db delete T/shop --yes --wait O",
-            "tenant delete T --cascade --yes O");
+            "db list T --deleted O",
+            "db undelete T/shop O",
+            "db delete T/shop --yes --wait O",
+            "db delete T/shop --purge --yes O",
+            "tenant delete T --cascade --purge --yes O");
 
     @TempDir
     static Path home;

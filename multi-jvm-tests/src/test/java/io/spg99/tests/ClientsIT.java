@@ -89,7 +89,7 @@ class ClientsIT {
         assertEquals("3", run(client, database, "first"));
         dev.api().stop(dev.get("tenant"), database);
         assertEquals("4", run(client, database, "second"));
-        dev.api().delete(path + "/" + database + "?force=true");
+        dev.api().delete(path + "/" + database + "?force=true&purge=true");
     }
 
     /** The last line of what it prints. */

@@ -39,7 +39,7 @@ class DatabaseLimitsIT {
     @AfterEach
     void deleteDatabases() {
         for (String name : List.of("limited-branch", "limited")) {
-            dev.api().delete(DBS + name + "?force=true&if_exists=true");
+            dev.api().delete(DBS + name + "?force=true&purge=true&if_exists=true");
         }
     }
 

@@ -209,6 +209,10 @@ class DatabasesBySqlIT {
         assertEquals("store", tenant.query("store", "SELECT current_database() FROM item"));
         assertEquals("store", tenant.query("store.read", "SELECT current_database() FROM item"));
         tenant.refused("3D000", "shop", "SELECT 1");
+        tenant.put("store", "{\"protected\": true}");
+        assertTrue(tenant.refused("42501", "app", "DROP DATABASE store WITH (FORCE)")
+                .contains("--protected off"));
+        tenant.put("store", "{\"protected\": false}");
         tenant.execute("app", "DROP DATABASE store");
         assertEquals("app", tenant.query("app", NAMES));
     }

@@ -168,7 +168,7 @@ class GuideIT {
     /** The next class may count the platform's databases, so this waits until they are gone. */
     private void delete(String tenant) {
         String path = "/v2/tenants/" + tenant;
-        dev.api().delete(path + "?cascade=true");
+        dev.api().delete(path + "?cascade=true&purge=true");
         Awaitility.await("the deletion of " + tenant)
                 .atMost(Limits.HANG)
                 .until(() -> dev.api().get(path).status() == 404);

@@ -36,7 +36,7 @@ class LoginsIT {
 
     @AfterEach
     void deleteDatabase() {
-        assertEquals(202, api.delete(PATH + "?force=true").status());
+        assertEquals(202, api.delete(PATH + "?force=true&purge=true").status());
         // The next test uses the same name.
         Awaitility.await("the deletion")
                 .atMost(Limits.HANG)
@@ -120,7 +120,7 @@ class LoginsIT {
             assertEquals(branch, whereLogsIn(branch, dev.user(), password));
             assertEquals(branch, whereLogsIn(branch, dev.user(), dev.password()));
         } finally {
-            api.delete(path + "?force=true");
+            api.delete(path + "?force=true&purge=true");
         }
     }
 
@@ -153,7 +153,7 @@ class LoginsIT {
             assertLoginsOfTheMoment(branch);
             assertEquals(json(named.formatted("")), made.path("brought_back").toString());
         } finally {
-            api.delete("/v2/tenants/demo/dbs/" + branch + "?force=true");
+            api.delete("/v2/tenants/demo/dbs/" + branch + "?force=true&purge=true");
         }
 
         assertEquals(

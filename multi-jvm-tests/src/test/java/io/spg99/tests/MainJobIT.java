@@ -264,7 +264,10 @@ class MainJobIT {
             assertEquals(1, number(connection, "SELECT 1"));
         }
         assertEquals(
-                202, dev.api().delete("/v2/tenants/gone/dbs/app?force=true").status());
+                202,
+                dev.api()
+                        .delete("/v2/tenants/gone/dbs/app?force=true&purge=true")
+                        .status());
         Awaitility.await("database gone")
                 .atMost(Limits.HANG)
                 .until(() -> dev.api().get("/v2/tenants/gone/dbs/app").status() == 404);

@@ -53,7 +53,9 @@ class MonitoringIT {
         } finally {
             assertEquals(
                     202,
-                    dev.api().delete("/v2/tenants/demo/dbs/watched?force=true").status());
+                    dev.api()
+                            .delete("/v2/tenants/demo/dbs/watched?force=true&purge=true")
+                            .status());
         }
     }
 

@@ -91,6 +91,6 @@ record OwnTenant(DevProcess dev, String name, String user, String password) impl
 
     @Override
     public void close() {
-        dev.api().delete("/v2/tenants/" + name + "?cascade=true");
+        dev.api().delete("/v2/tenants/" + name + "?cascade=true&purge=true");
     }
 }

@@ -45,7 +45,7 @@ class ReadDsnIT {
     @AfterEach
     void delete() throws SQLException {
         writer.close();
-        dev.api().delete(path + "?force=true");
+        dev.api().delete(path + "?force=true&purge=true");
     }
 
     private Connection reader(String poolMode) throws SQLException {

@@ -115,6 +115,13 @@ class RecoveryIT {
             sql(dev, "asleep", "SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
             dev.api().stop("demo", "asleep");
             dev.api().stop("demo", "preview");
+            create(dev, DATABASES, "{\"name\":\"gone\"}");
+            sql(dev, "gone", "CREATE TABLE t AS SELECT 6 AS x");
+            BucketRecovery.awaitArchived(dev, "demo", "gone");
+            assertEquals(202, dev.api().delete(DATABASES + "/gone?force=true").status());
+            Awaitility.await("the deletion")
+                    .atMost(Limits.HANG)
+                    .until(() -> dev.api().get(DATABASES + "/gone").status() == 404);
             ledger = new Ledger(dev.jdbcUrl(), dev.user(), password).thinking(Duration.ofMillis(25));
             ledger.createTable();
             ledger.start(2);
@@ -140,6 +147,7 @@ class RecoveryIT {
         String report = recovery.recover("--yes", "--force");
 
         List.of("app", "asleep", "preview").forEach(database -> assertRecoverable(report, database));
+        assertRecoverable(report, Pattern.quote("gone (deleted)"));
         assertFalse(report.contains("does not know"), report);
         assertTrue(report.contains("demo/asleep: The replication slot feed is dropped"), report);
         try (DevProcess dev = DevProcess.start(data)) {
@@ -176,6 +184,7 @@ class RecoveryIT {
             assertEquals("transaction", unused.path("role_pool_mode").asText());
             assertTrue(unused.path("sql_managed").asBoolean());
             assertEquals("t", sql(dev, "unused", "SELECT 'apfel' < 'Birne'"));
+            assertEquals(404, dev.api().get(DATABASES + "/gone").status());
             assertEquals(
                     "[]",
                     dev.api().get("/v2/timelines/unknown").body().path("items").toString());
@@ -183,6 +192,8 @@ class RecoveryIT {
                     .atMost(Limits.HANG)
                     .until(() -> Files.exists(
                             data.resolve("objects/system/%1$s/deferred/000000001/%1$s".formatted(platform()))));
+            assertEquals(200, dev.api().post(DATABASES + "/gone/undelete", "").status());
+            assertEquals("6", sql(dev, "gone", "SELECT x FROM t"));
             if (!Rounds.all()) {
                 return;
             }

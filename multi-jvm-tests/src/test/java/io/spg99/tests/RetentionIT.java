@@ -71,7 +71,7 @@ class RetentionIT {
             awaitAtMost(own, 2 * live);
             assertEquals(400, branch(api, "late", first).status());
             assertEquals(firstSum, checksum(dev, "early"));
-            api.delete("/v2/tenants/demo/dbs/early?force=true");
+            api.delete("/v2/tenants/demo/dbs/early?force=true&purge=true");
             awaitAtMost(own, live);
             assertEquals(lastSum, checksum(dev, "app"));
         } finally {
@@ -138,7 +138,7 @@ class RetentionIT {
             assertEquals(rows, checksum(dev, "app"));
 
             createPoint(api);
-            api.delete("/v2/tenants/demo?cascade=true");
+            api.delete("/v2/tenants/demo?cascade=true&purge=true");
             Awaitility.await("no point outlives its database")
                     .atMost(Limits.HANG)
                     .until(() -> size(own.resolve("layers")) == 0);

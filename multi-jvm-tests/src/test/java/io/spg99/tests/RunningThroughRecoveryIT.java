@@ -61,7 +61,7 @@ class RunningThroughRecoveryIT {
             long recovered = System.nanoTime();
             try (DevProcess current = DevProcess.start(newData)) {
                 // Nothing deletes more of the old timelines than the deletion of their database.
-                ApiClient.Answer deletion = current.api().delete("/v2/tenants/demo/dbs/app?force=true");
+                ApiClient.Answer deletion = current.api().delete("/v2/tenants/demo/dbs/app?force=true&purge=true");
                 assertEquals(202, deletion.status(), deletion::toString);
                 Awaitility.await("the database is deleted")
                         .atMost(Limits.HANG)

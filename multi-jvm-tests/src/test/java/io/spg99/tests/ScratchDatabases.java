@@ -86,6 +86,6 @@ final class ScratchDatabases implements AutoCloseable {
 
     @Override
     public void close() {
-        names.forEach(name -> dev.api().delete(path(name) + "?force=true"));
+        names.forEach(name -> dev.api().delete(path(name) + "?force=true&purge=true"));
     }
 }

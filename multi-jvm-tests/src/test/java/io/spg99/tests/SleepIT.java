@@ -45,7 +45,7 @@ class SleepIT {
     @AfterEach
     void delete() {
         String path = "/v2/tenants/demo/dbs/" + NAME;
-        assertEquals(202, api.delete(path + "?force=true").status());
+        assertEquals(202, api.delete(path + "?force=true&purge=true").status());
         Awaitility.await().atMost(Limits.HANG).until(() -> api.get(path).status() == 404);
     }
 

@@ -19,6 +19,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -135,6 +136,7 @@ class UpgradeIT {
 
         @Override
         public void afterUpgrade(DevProcess dev) throws Exception {
+            deleteAndPurge(dev);
             assertEquals(PostgresBinaries.bundledVersion(), execute(dev, "shop", "SHOW server_version"));
             use(dev, "upgraded");
             for (String database : List.of("shop", "upgraded")) {
@@ -147,6 +149,18 @@ class UpgradeIT {
         public void afterGoingBack(DevProcess old) throws Exception {
             assertEquals("2", price(old, "upgraded"));
             use(old, "returned");
+        }
+
+        /** A deleted database keeps the previous release out only until it is purged. */
+        private static void deleteAndPurge(DevProcess dev) {
+            String path = "/v2/tenants/demo/dbs/mistake";
+            Callable<JsonNode> counted =
+                    () -> dev.api().get("/v2/safekeeper-groups").body().at("/items/0/databases");
+            JsonNode before = Awaitility.await().atMost(Limits.HANG).until(counted, JsonNode::isInt);
+            assertEquals(201, dev.api().call("PUT", path, "{}").status());
+            assertTrue(dev.api().delete(path).body().path("purge_at").isTextual());
+            assertEquals(202, dev.api().delete(path + "?purge=true").status());
+            Awaitility.await("the purge").atMost(Limits.HANG).until(counted, before::equals);
         }
 
         private void use(DevProcess dev, String branch) throws Exception {

@@ -66,7 +66,9 @@ class WakesIT {
                 after);
         assertTrue(
                 api.database("demo", "sleeper").path("generation").asInt() > WAKES, "each was a generation of its own");
-        assertEquals(202, api.delete("/v2/tenants/demo/dbs/sleeper?force=true").status());
+        assertEquals(
+                202,
+                api.delete("/v2/tenants/demo/dbs/sleeper?force=true&purge=true").status());
     }
 
     private void wakeAndStop() throws SQLException {

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseTimings;
 import io.spg99.lifecycle.database.DatabaseWarmUp;
+import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.database.HandoffMetrics;
 import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
@@ -121,7 +122,7 @@ final class ComputeRole {
                                 catalog.databases(),
                                 new ColdStarts(node.resources().meters()),
                                 usage)
-                        .with(history(systemTimeline.recovery()))
+                        .with(history(systemTimeline.recovery()).with(deletions(catalog)))
                         .with(startReplicaServices()),
                 moves.states());
         moves.start(node, databases);
@@ -151,6 +152,13 @@ final class ComputeRole {
         node.spawn(placement.follow(), "replica-placement");
         return ReplicaServices.from(
                 node.config(), placement, new ReplicaMetrics(node.resources().meters()));
+    }
+
+    private DeletionPolicy deletions(Catalog catalog) {
+        return catalog.deleted()
+                .policy(
+                        node.config().getDuration(DeletionPolicy.SETTING),
+                        () -> NodeList.membersWithout(node.system(), NodeList.READS_FORMAT_7));
     }
 
     private HistoryServices history(int recovery) {

@@ -159,6 +159,10 @@ public final class Catalog implements AutoCloseable {
         return branchPasswords;
     }
 
+    public DeletedRows deleted() {
+        return new DeletedRows(sql, logins);
+    }
+
     public GroupRows groups() {
         return new GroupRows(sql);
     }

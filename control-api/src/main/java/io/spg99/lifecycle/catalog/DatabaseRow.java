@@ -10,9 +10,25 @@ import java.util.Optional;
  *
  * @param view empty until its actor first wrote one
  * @param deleting its tenant is being deleted
+ * @param hidden it is deleted, and its data is kept
  */
 public record DatabaseRow(
-        DatabaseSpec spec, String state, Optional<DatabaseView> view, Instant createdAt, boolean deleting) {
+        DatabaseSpec spec,
+        String state,
+        Optional<DatabaseView> view,
+        Instant createdAt,
+        boolean deleting,
+        boolean hidden) {
+
+    public DatabaseRow(
+            DatabaseSpec spec, String state, Optional<DatabaseView> view, Instant createdAt, boolean deleting) {
+        this(spec, state, view, createdAt, deleting, false);
+    }
+
+    /** Returns the time of the deletion that the last view has. A row that is not hidden has it until its actor is undeleted. */
+    public Optional<Instant> deletedAt() {
+        return view.flatMap(last -> last.history().deletedAt());
+    }
 
     /** Returns the last view. A database whose actor has written none yet is shown as it was asked for. */
     public DatabaseView shown() {

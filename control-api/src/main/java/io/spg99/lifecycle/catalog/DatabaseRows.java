@@ -33,7 +33,7 @@ import org.apache.pekko.Done;
 /** The catalog's table of databases, with their tenants and their last reported state. */
 public final class DatabaseRows implements DatabaseCatalog {
 
-    static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, t.deleting"
+    static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, t.deleting, d.name"
             + " FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id ";
 
     private final Sql sql;
@@ -230,7 +230,7 @@ public final class DatabaseRows implements DatabaseCatalog {
             int limit,
             long offset) {
         String filter = """
-                WHERE d.tenant_id = ? AND (?::text IS NULL OR %s = ?) AND (?::text IS NULL OR ? IN (
+                WHERE d.tenant_id = ? AND d.name IS NOT NULL AND (?::text IS NULL OR %s = ?) AND (?::text IS NULL OR ? IN (
                     coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
                     coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))
                 AND (?::text IS NULL OR d.id IN (
@@ -268,7 +268,8 @@ public final class DatabaseRows implements DatabaseCatalog {
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(
-                    SELECT + "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1")) {
+                    SELECT + "WHERE d.tenant_id = ? AND d.name IS NOT NULL AND (d.name = ? OR d.id = ?)"
+                            + " ORDER BY (d.id = ?) DESC LIMIT 1")) {
                 select.setString(1, tenantId);
                 select.setString(2, nameOrId);
                 select.setString(3, nameOrId);
@@ -284,8 +285,8 @@ public final class DatabaseRows implements DatabaseCatalog {
             return CompletableFuture.completedStage(Map.of());
         }
         return sql.transaction(connection -> {
-            try (PreparedStatement select =
-                    connection.prepareStatement("SELECT id, name FROM catalog.database WHERE id = ANY (?)")) {
+            try (PreparedStatement select = connection.prepareStatement(
+                    "SELECT id, name FROM catalog.database WHERE id = ANY (?) AND name IS NOT NULL")) {
                 select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
                 Map<String, String> names = new HashMap<>();
                 try (ResultSet rows = select.executeQuery()) {
@@ -321,7 +322,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(SELECT + """
                     WHERE d.id > ? AND d.id IN (
-                        SELECT id FROM catalog.database WHERE state NOT IN ('stopped', 'error')
+                        SELECT id FROM catalog.database WHERE state NOT IN ('stopped', 'error') AND name IS NOT NULL
                         UNION ALL
                         SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
                         UNION ALL
@@ -332,7 +333,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                         SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
                         UNION ALL
                         SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
-                        WHERE going.deleting)
+                        WHERE going.deleting AND own.name IS NOT NULL)
                     ORDER BY d.id LIMIT ?""")) {
                 select.setString(1, afterId);
                 // Times in a view are ISO 8601 in UTC, so they sort as text to the second.
@@ -347,7 +348,8 @@ public final class DatabaseRows implements DatabaseCatalog {
     CompletionStage<List<String>> subscribers(String afterId, int limit) {
         return sql.transaction(connection -> {
             try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT database_id FROM catalog.subscriber WHERE database_id > ? ORDER BY 1 LIMIT ?")) {
+                    "SELECT id FROM catalog.subscriber JOIN catalog.database ON id = database_id"
+                            + " WHERE database_id > ? AND name IS NOT NULL ORDER BY database_id LIMIT ?")) {
                 select.setString(1, afterId);
                 select.setInt(2, limit);
                 List<String> ids = new ArrayList<>();
@@ -392,7 +394,8 @@ public final class DatabaseRows implements DatabaseCatalog {
                 row.getString("state"),
                 view == null ? Optional.empty() : Optional.of(read(view, DatabaseView.class)),
                 row.getTimestamp("created_at").toInstant(),
-                row.getBoolean("deleting"));
+                row.getBoolean("deleting"),
+                row.getString("name") == null);
     }
 
     @Override
@@ -402,7 +405,30 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> project(DatabaseView view, long sequence, OperationReport operations) {
-        return projections.add(new Projection(view, sequence, operations));
+        Projection projection = new Projection(view, sequence, operations);
+        return view.history().deletedAt().isPresent() ? projectDeleted(projection) : projections.add(projection);
+    }
+
+    /** Only the first view of a deletion hides the row, so that a late one does not undo an undelete. */
+    private CompletionStage<Done> projectDeleted(Projection projection) {
+        String id = projection.view().id();
+        return sql.<Boolean>transaction(connection -> {
+                    Tenants.lockOwnerOf(connection, id);
+                    Optional<String> before = DeletedRows.lockDeletedAt(connection, id);
+                    project(connection, List.of(projection));
+                    Optional<String> after = DeletedRows.lockDeletedAt(connection, id);
+                    boolean hides = after.isPresent() && !after.equals(before);
+                    if (hides) {
+                        DeletedRows.hide(connection, id, clock.instant());
+                    }
+                    return hides;
+                })
+                .whenComplete((hidden, failure) -> {
+                    if (failure != null || hidden) {
+                        logins.written(failure);
+                    }
+                })
+                .thenApply(hidden -> Done.getInstance());
     }
 
     /** Stores what an actor has answered, so that the caller's next request finds it. */
@@ -485,15 +511,21 @@ public final class DatabaseRows implements DatabaseCatalog {
     public CompletionStage<Done> remove(String databaseId) {
         return sql.<Done>transaction(connection -> {
                     Tenants.lockOwnerOf(connection, databaseId);
+                    boolean wasKept = DeletedRows.wasKept(connection, databaseId);
                     try (PreparedStatement delete = connection.prepareStatement(
-                            "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id")) {
+                            "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id, name")) {
                         delete.setString(1, databaseId);
                         try (ResultSet rows = delete.executeQuery()) {
                             if (rows.next()) {
                                 Tenants.removeIfEmpty(connection, rows.getString(1));
-                                UsageRows.end(connection, databaseId, clock.instant());
+                                if (rows.getString(2) != null) {
+                                    UsageRows.end(connection, databaseId, clock.instant());
+                                }
                                 OperationRows.cancelAll(connection, databaseId);
                             }
+                        }
+                        if (wasKept) {
+                            DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
                         }
                         return Done.getInstance();
                     }

@@ -67,7 +67,7 @@ public final class DatabaseSearch {
 
     /** Conditions that are asked for, and no others: PostgreSQL finds more in its indexes then. */
     private static final class Filter {
-        private final List<String> conditions = new ArrayList<>(List.of("true"));
+        private final List<String> conditions = new ArrayList<>(List.of("d.name IS NOT NULL"));
         private final List<String> values = new ArrayList<>();
 
         static Filter of(Question question) {

@@ -47,6 +47,9 @@ public final class IntegrityRows {
             LEFT JOIN catalog.operation o ON o.database_id = i.database_id AND o.state = 'running' AND o.kind IN ('verify', 'repair')
             """;
 
+    /** Nobody can repair a deleted database, so it is neither scrubbed nor reported. */
+    private static final String NOT_HIDDEN = "(d.id IS NULL OR d.name IS NOT NULL)";
+
     /** Selects the record of a claim. */
     private static final String OF_CLAIM =
             " WHERE state = 'running' AND database_id = ? AND kind = ? AND started_at = ?";
@@ -138,7 +141,8 @@ public final class IntegrityRows {
 
     /** Returns the databases whose last report has damage, by name. */
     public CompletionStage<Page<IntegrityRow>> damaged(Optional<String> tenantId, int limit, long offset) {
-        String damaged = " FROM" + JOINED + "WHERE damaged > 0 AND (?::text IS NULL OR t.id = ?)";
+        String damaged =
+                " FROM" + JOINED + "WHERE " + NOT_HIDDEN + " AND damaged > 0 AND (?::text IS NULL OR t.id = ?)";
         String tenant = tenantId.orElse(null);
         return sql.transaction(connection -> new Page<>(
                 query(
@@ -182,15 +186,16 @@ public final class IntegrityRows {
             update(connection, """
                     INSERT INTO catalog.integrity (database_id, due_at)
                     SELECT id, created_at + ? * interval '1 ms'
-                    FROM (SELECT id, created_at FROM catalog.database UNION ALL SELECT 'system', created_at FROM catalog.account) listed
+                    FROM (SELECT id, created_at FROM catalog.database WHERE name IS NOT NULL
+                          UNION ALL SELECT 'system', created_at FROM catalog.account) listed
                     WHERE created_at <= ? AND NOT EXISTS (SELECT FROM catalog.integrity WHERE database_id = id)
                     ON CONFLICT DO NOTHING""", interval.toMillis(), now.minus(interval));
             return claim(
                     connection,
                     query(
                             connection,
-                            COLUMNS + " FROM" + JOINED
-                                    + "WHERE due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
+                            COLUMNS + " FROM" + JOINED + "WHERE " + NOT_HIDDEN
+                                    + " AND due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
                             row -> new Claim(owner(row), Mode.SCRUB, now, now),
                             now));
         });
@@ -284,7 +289,8 @@ public final class IntegrityRows {
                         connection,
                         """
                 SELECT min(coalesce(i.checked_at, listed.created_at))
-                FROM (SELECT id, created_at FROM catalog.database UNION ALL SELECT 'system', created_at FROM catalog.account) listed
+                FROM (SELECT id, created_at FROM catalog.database WHERE name IS NOT NULL
+                          UNION ALL SELECT 'system', created_at FROM catalog.account) listed
                 LEFT JOIN catalog.integrity i ON i.database_id = listed.id""",
                         row -> Duration.between(row.getTimestamp(1).toInstant(), now()))
                 .getFirst());

@@ -125,7 +125,10 @@ public final class KeyBranches {
 
     /** Orders a new branch and a change of the script, so that the branch gets the newest digest. */
     private static void lock(Connection connection, String parentId) throws SQLException {
-        if (column(connection, "SELECT id FROM catalog.database WHERE id = ? FOR NO KEY UPDATE", parentId)
+        if (column(
+                        connection,
+                        "SELECT id FROM catalog.database WHERE id = ? AND name IS NOT NULL FOR NO KEY UPDATE",
+                        parentId)
                 .isEmpty()) {
             throw new CatalogConflict("the database was deleted during this request");
         }

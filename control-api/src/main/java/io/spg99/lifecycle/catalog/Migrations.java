@@ -42,6 +42,12 @@ final class Migrations {
     /** The version of a catalog whose platform has used a feature of format 7. */
     static final int FORMAT_7 = 13;
 
+    /**
+     * The version of a catalog that keeps a deleted database. It is the only one that is taken back, with the last purge,
+     * so that an ordinary deletion does not bar the way back to the previous release for ever.
+     */
+    static final int KEEPS_DELETED = 14;
+
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -61,9 +67,9 @@ final class Migrations {
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 int version = version(statement);
-                if (version > FORMAT_7) {
-                    throw new SQLException("catalog is newer than this program: found=" + version + " known=" + FORMAT_7
-                            + "; run the newer program");
+                if (version > KEEPS_DELETED) {
+                    throw new SQLException("catalog is newer than this program: found=" + version + " known="
+                            + KEEPS_DELETED + "; run the newer program");
                 }
                 for (int next = version + 1; next <= last; next++) {
                     apply(connection, next);
@@ -85,6 +91,9 @@ final class Migrations {
                     statement.execute(script("audit.sql"));
                     statement.execute(script("sql-databases.sql"));
                     statement.execute(script("operations.sql"));
+                    statement.execute(script("hidden-names.sql").formatted("tenant"));
+                    statement.execute(script("hidden-names.sql").formatted("database"));
+                    statement.execute(script("deleted.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -61,7 +61,9 @@ public final class OperationRows {
     private static final String PROJECT = """
             INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
                 progress, error, losses, started_at, ended_at, sequence, branch_key)
-            SELECT id, kind, state, (SELECT t.id FROM catalog.tenant t WHERE t.name = tenant), tenant, database_id, database,
+            SELECT id, kind, state, coalesce((SELECT d.tenant_id FROM catalog.database d WHERE d.id = database_id),
+                                             (SELECT t.id FROM catalog.tenant t WHERE t.name = tenant)),
+                   tenant, database_id, database,
                    target, progress, error, losses, started_at, ended_at, ?,
                    (SELECT parent_id || '/' || key_name FROM catalog.key_branch b WHERE b.database_id = reported.database_id)
             FROM jsonb_populate_recordset(NULL::catalog.operation, ?::jsonb) reported
@@ -84,6 +86,10 @@ public final class OperationRows {
                 SELECT id FROM catalog.operation
                 WHERE started_at < now() - interval '%1$d days' AND coalesce(ended_at, heard_at) < now() - interval '%1$d days'
                 ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
+
+    private static final String CANCEL =
+            "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, losses = '[]', ended_at = now(),"
+                    + " error = 'the database was deleted' WHERE database_id = ? AND state = 'running'";
 
     private final Sql sql;
 
@@ -123,11 +129,12 @@ public final class OperationRows {
 
     /** Cancels what still runs when a database's row is removed. */
     static void cancelAll(Connection connection, String databaseId) throws SQLException {
-        update(
-                connection,
-                "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, losses = '[]', ended_at = now(),"
-                        + " error = 'the database was deleted' WHERE database_id = ? AND state = 'running'",
-                databaseId);
+        update(connection, CANCEL, databaseId);
+    }
+
+    /** Cancels what a hidden database's actor does not run itself. */
+    static void cancelThoseOfOthers(Connection connection, String databaseId) throws SQLException {
+        update(connection, CANCEL + " AND sequence IS NULL", databaseId);
     }
 
     /** Returns the ID of the running operation of this kind on a node or a group, and begins one if there is none. */

@@ -53,7 +53,8 @@ public enum Plan {
         String counted = what.equals("tenant")
                 ? ""
                 : " WHERE name NOT IN ('" + String.join("', '", SiblingRows.MAINTENANCE) + "')";
-        try (PreparedStatement count = connection.prepareStatement("SELECT count(*) FROM catalog." + what + counted);
+        try (PreparedStatement count =
+                        connection.prepareStatement("SELECT count(name) FROM catalog." + what + counted);
                 ResultSet row = count.executeQuery()) {
             row.next();
             if (row.getLong(1) >= limit) {

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * After a start, wakes the actors of all databases that had an operation in progress, in small batches. Their recovery
  * then completes a creation or deletion, notices a writer that died with its node, or deletes what has expired.
- * It also completes renames, and starts the databases that have an enabled subscription.
+ * It also completes renames and undeletes, and starts the databases that have an enabled subscription.
  */
 public final class Reconciler {
 
@@ -110,6 +110,12 @@ public final class Reconciler {
 
     private CompletionStage<Void> settle(DatabaseRow row) {
         String id = row.spec().databaseId();
+        if (row.hidden()) {
+            return databases.describe(id).thenCompose(reply -> removeIfGone(row, reply));
+        }
+        if (row.deletedAt().isPresent()) {
+            return databases.undelete(row.spec(), row.deletedAt().get()).thenCompose(reply -> removeIfGone(row, reply));
+        }
         if (row.deleting()) {
             return databases.delete(id, true).thenCompose(reply -> removeIfGone(row, reply));
         }

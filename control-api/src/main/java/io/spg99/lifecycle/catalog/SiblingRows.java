@@ -24,7 +24,7 @@ public final class SiblingRows {
             SELECT d.spec, d.state, d.view, d.created_at, t.deleting, a.ranges,
                    s.created_by, coalesce(s.is_template, false), coalesce(s.allows_connections, true),
                    EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id),
-                   EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id)
+                   EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id), d.name
             FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
             LEFT JOIN catalog.allowed_addresses a ON a.database_id = d.id
             LEFT JOIN catalog.sql_database s ON s.database_id = d.id
@@ -37,7 +37,7 @@ public final class SiblingRows {
                        d.view IS NOT NULL AS described, coalesce(a.ranges, '{}') AS ranges
                 FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
                 LEFT JOIN catalog.allowed_addresses a ON a.database_id = d.id
-                WHERE t.pg_user = ?)
+                WHERE t.pg_user = ? AND d.name IS NOT NULL)
             SELECT id, name, created_at,
                    (SELECT max(storage) FROM own WHERE described HAVING count(storage) = count(*)),
                    (SELECT max(rate) FROM own WHERE described HAVING count(rate) = count(*)),
@@ -73,7 +73,7 @@ public final class SiblingRows {
     }
 
     public CompletionStage<Optional<Entry>> withId(String databaseId) {
-        return select("WHERE d.id = ?", databaseId)
+        return select("WHERE d.id = ? AND d.name IS NOT NULL", databaseId)
                 .thenApply(found -> found.stream().findFirst());
     }
 

@@ -30,7 +30,7 @@ public final class StoredDatabases {
             ORDER BY 1""";
 
     private static final String DATABASES = """
-            SELECT d.id, t.name || '/' || d.name FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+            SELECT d.id, concat(d.spec ->> 'tenant', '/', d.spec ->> 'name') FROM catalog.database d
             WHERE d.id > ? ORDER BY d.id LIMIT 200""";
 
     private final Sql sql;

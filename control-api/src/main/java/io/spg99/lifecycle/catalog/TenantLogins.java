@@ -43,7 +43,7 @@ final class TenantLogins {
                     d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
                     EXISTS (SELECT FROM catalog.login WHERE database_id = d.id),
                     EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
-             FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id
+             FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id AND d.name IS NOT NULL
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL

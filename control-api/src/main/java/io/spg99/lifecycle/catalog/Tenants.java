@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.gateway.login.ScramVerifier;
+import io.spg99.lifecycle.model.Protection;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -73,7 +74,7 @@ public final class Tenants {
      * @param only id of the one that may be seen; empty for all
      */
     public CompletionStage<Page<Tenant>> list(Optional<String> only, int limit, long offset) {
-        String filter = " FROM catalog.tenant WHERE (?::text IS NULL OR id = ?)";
+        String filter = " FROM catalog.tenant WHERE name IS NOT NULL AND (?::text IS NULL OR id = ?)";
         return sql.transaction(connection -> {
             try (PreparedStatement count = connection.prepareStatement("SELECT count(*)" + filter);
                     PreparedStatement select = connection.prepareStatement(
@@ -100,8 +101,9 @@ public final class Tenants {
     /** By name, or else by id. */
     public CompletionStage<Optional<Tenant>> find(String nameOrId) {
         return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT " + COLUMNS
-                    + " FROM catalog.tenant WHERE name = ? OR id = ? ORDER BY (name = ?) DESC LIMIT 1")) {
+            try (PreparedStatement select = connection.prepareStatement(
+                    "SELECT " + COLUMNS + " FROM catalog.tenant WHERE name IS NOT NULL AND (name = ? OR id = ?)"
+                            + " ORDER BY (name = ?) DESC LIMIT 1")) {
                 select.setString(1, nameOrId);
                 select.setString(2, nameOrId);
                 select.setString(3, nameOrId);
@@ -194,6 +196,7 @@ public final class Tenants {
                         throw new CatalogConflict("the tenant has " + databases.size()
                                 + " databases: delete them first, or use cascade=true");
                     }
+                    requireNoneProtected(connection, tenantId);
                     update(connection, tenantId, "UPDATE catalog.tenant SET deleting = true WHERE id = ?");
                     removeIfEmpty(connection, tenantId);
                     return databases;
@@ -201,7 +204,7 @@ public final class Tenants {
                 .whenComplete((done, failure) -> logins.written(failure));
     }
 
-    private static void lock(Connection connection, String tenantId) throws SQLException {
+    static void lock(Connection connection, String tenantId) throws SQLException {
         try (PreparedStatement lock =
                 connection.prepareStatement("SELECT FROM catalog.tenant WHERE id = ? FOR UPDATE")) {
             lock.setString(1, tenantId);
@@ -219,8 +222,8 @@ public final class Tenants {
     }
 
     private static List<String> databases(Connection connection, String tenantId) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT id FROM catalog.database WHERE tenant_id = ?")) {
+        try (PreparedStatement select = connection.prepareStatement(
+                "SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NOT NULL")) {
             select.setString(1, tenantId);
             List<String> ids = new ArrayList<>();
             try (ResultSet rows = select.executeQuery()) {
@@ -232,13 +235,34 @@ public final class Tenants {
         }
     }
 
-    /** The last step of a tenant's deletion, once its last database is gone. */
+    private static void requireNoneProtected(Connection connection, String tenantId) throws SQLException {
+        List<String> refusals = Queries.query(
+                connection,
+                "SELECT spec ->> 'tenant', name FROM catalog.database WHERE tenant_id = ? AND name IS NOT NULL"
+                        + " AND coalesce(view, spec -> 'tunables') #>> '{more,protected}' = 'true' ORDER BY name LIMIT 1",
+                row -> Protection.refusal(row.getString(1), row.getString(2), "deleted"),
+                tenantId);
+        if (!refusals.isEmpty()) {
+            throw new CatalogConflict("nothing was deleted, because the database " + refusals.getFirst());
+        }
+    }
+
+    /**
+     * The last step of a tenant's deletion, once its last database is gone. If hidden databases are left, the tenant is
+     * hidden too, and loses only its name and its keys.
+     */
     static void removeIfEmpty(Connection connection, String tenantId) throws SQLException {
         update(
                 connection,
                 tenantId,
                 "DELETE FROM catalog.tenant t WHERE id = ? AND deleting"
                         + " AND NOT EXISTS (SELECT FROM catalog.database d WHERE d.tenant_id = t.id)");
+        update(connection, tenantId, """
+                WITH hidden AS (
+                    UPDATE catalog.tenant t SET name = NULL WHERE id = ? AND deleting AND name IS NOT NULL
+                    AND NOT EXISTS (SELECT FROM catalog.database d WHERE d.tenant_id = t.id AND d.name IS NOT NULL)
+                    RETURNING id)
+                DELETE FROM catalog.api_key WHERE tenant_id IN (SELECT id FROM hidden)""");
     }
 
     private static void update(Connection connection, String tenantId, String command) throws SQLException {

@@ -60,7 +60,8 @@ public final class UsageRows {
             INSERT INTO catalog.usage AS old (database_id, hour, stored_bytes, history_bytes)
             SELECT now.id, ?, now.bytes, now.history
             FROM (SELECT id, coalesce((view ->> 'storage_bytes')::bigint, 0) AS bytes,
-                         coalesce((view ->> 'history_bytes')::bigint, 0) AS history FROM catalog.database) now
+                         coalesce((view ->> 'history_bytes')::bigint, 0) AS history
+                  FROM catalog.database WHERE name IS NOT NULL) now
             LEFT JOIN LATERAL (SELECT u.stored_bytes, u.history_bytes FROM catalog.usage u
                 WHERE u.database_id = now.id AND u.stored_bytes IS NOT NULL ORDER BY u.hour DESC LIMIT 1) noted ON true
             WHERE (now.bytes, now.history) <> (coalesce(noted.stored_bytes, 0), coalesce(noted.history_bytes, 0))
@@ -114,6 +115,16 @@ public final class UsageRows {
             stored.setTimestamp(2, Timestamp.from(now.truncatedTo(ChronoUnit.HOURS)));
             stored.executeUpdate();
         }
+    }
+
+    /** An undeleted database counts again, with the names that it has now. */
+    static void resume(Connection connection, DatabaseSpec spec) throws SQLException {
+        Queries.update(
+                connection,
+                "UPDATE catalog.metered SET deleted_at = NULL, name = ?, tenant = ? WHERE id = ?",
+                spec.name(),
+                spec.tenant(),
+                spec.databaseId());
     }
 
     /** In one order on all nodes, so that none waits for another that waits for it. */

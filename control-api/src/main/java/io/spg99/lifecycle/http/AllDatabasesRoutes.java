@@ -43,8 +43,8 @@ final class AllDatabasesRoutes {
     }
 
     List<Route> routes() {
-        return List.of(
-                Route.of(HttpMethods.GET, "/v2/dbs", this::list).query("search", "state", "sort", "limit", "offset"));
+        return List.of(Route.of(HttpMethods.GET, "/v2/dbs", this::list)
+                .query("search", "state", "sort", DeletedDatabases.DELETED, "limit", "offset"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -54,6 +54,9 @@ final class AllDatabasesRoutes {
                     "search",
                     "query parameter \"search\" must be a part of a name, with at most " + SEARCH_LENGTH
                             + " characters");
+        }
+        if (request.flag(DeletedDatabases.DELETED)) {
+            return new DeletedDatabases(services).list(request, Optional.of(text));
         }
         Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
         String sort = request.query("sort").orElse(Order.NAME.word());

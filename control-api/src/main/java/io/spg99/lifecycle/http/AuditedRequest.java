@@ -52,7 +52,7 @@ final class AuditedRequest {
     private final HttpRequest http;
     private final Map<String, String> path;
 
-    // These are set at most once, by the threads that handle the request.
+    // These are set by the threads that handle the request.
     private volatile Optional<ApiKey> caller = Optional.empty();
     private volatile Names names = Names.NONE;
     private volatile Map<String, String> query = Map.of();
@@ -97,6 +97,13 @@ final class AuditedRequest {
             audited.body = request.body();
         });
         return request;
+    }
+
+    /** Notes the names of a deleted tenant or database, which the first look-up does not find. */
+    static void concerns(HttpRequest request, String tenantId, String tenant, Optional<String> database) {
+        request.getAttribute(KEY)
+                .ifPresent(audited -> audited.names =
+                        new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty()));
     }
 
     static void runs(HttpRequest request, SqlWork work) {

@@ -72,6 +72,7 @@ final class DatabaseRoutes {
     private final BuildField builds;
     private final GroupRoutes groups;
     private final CredentialRoutes credentials;
+    private final DeletedDatabases deleted;
     private final KeyedSerializer changes = new KeyedSerializer();
 
     DatabaseRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
@@ -85,6 +86,7 @@ final class DatabaseRoutes {
         this.builds = new BuildField(services, sql);
         this.groups = new GroupRoutes(services);
         this.credentials = new CredentialRoutes(services, settings);
+        this.deleted = new DeletedDatabases(services);
     }
 
     List<Route> routes() {
@@ -95,7 +97,9 @@ final class DatabaseRoutes {
                         .forBranchKeys()
                         .needs(Permission.CAN_CREATE_DB)
                         .body(CREATE),
-                Route.of(HttpMethods.GET, list, this::list).forBranchKeys().query("state", "parent", "limit", "offset"),
+                Route.of(HttpMethods.GET, list, this::list)
+                        .forBranchKeys()
+                        .query("state", "parent", DeletedDatabases.DELETED, "limit", "offset"),
                 Route.of(HttpMethods.GET, one, request -> FailedBranches.explain(catalog, request, get(request)))
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
@@ -109,7 +113,8 @@ final class DatabaseRoutes {
                 Route.of(HttpMethods.DELETE, one, this::delete)
                         .forBranchKeys()
                         .needs(Permission.CAN_DELETE)
-                        .query("force", "if_exists"),
+                        .query("force", "if_exists", DeletedDatabases.PURGE),
+                deleted.undeleteRoute(),
                 Route.of(HttpMethods.POST, one + "/start", this::start).needs(Permission.CAN_SCALE),
                 Route.of(HttpMethods.POST, one + "/stop", this::stop).needs(Permission.CAN_SCALE),
                 Route.of(HttpMethods.POST, one + "/scale", this::scale)
@@ -246,6 +251,9 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
+        if (request.flag(DeletedDatabases.DELETED)) {
+            return deleted.list(request, Optional.empty());
+        }
         Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
         int limit = request.limit();
         long offset = request.offset();
@@ -404,22 +412,37 @@ final class DatabaseRoutes {
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         boolean force = request.flag("force");
         boolean ifExists = request.flag("if_exists");
-        return lookUp(catalog, request)
+        boolean purge = DeletedDatabases.wantsPurge(request);
+        return (purge ? liveOrDeleted(request) : live(request))
                 .thenCompose(found -> found.isEmpty() && ifExists
                         ? CompletableFuture.completedStage(HttpResponse.create().withStatus(StatusCodes.NO_CONTENT))
-                        : delete(found.orElseThrow(DatabaseAnswers::notFound), force));
+                        : delete(found.orElseThrow(DatabaseAnswers::notFound), force, purge));
     }
 
-    private CompletionStage<HttpResponse> delete(Found found, boolean force) {
-        return databases
-                .delete(found.id(), force)
+    private CompletionStage<Optional<DatabaseRow>> live(ApiRequest request) {
+        return lookUp(catalog, request).thenApply(found -> found.map(Found::row));
+    }
+
+    /** The database that has the name now comes first. A deleted one is also found if its tenant is deleted. */
+    private CompletionStage<Optional<DatabaseRow>> liveOrDeleted(ApiRequest request) {
+        return catalog.tenants()
+                .find(request.path("tenant"))
+                .thenCompose(tenant -> tenant.isPresent()
+                        ? live(request)
+                        : CompletableFuture.completedStage(Optional.<DatabaseRow>empty()))
+                .thenCompose(
+                        found -> found.isPresent() ? CompletableFuture.completedStage(found) : deleted.find(request))
+                // The second look-up fails with the usual answer if there is no such tenant.
+                .thenCompose(found -> found.isPresent() ? CompletableFuture.completedStage(found) : live(request));
+    }
+
+    private CompletionStage<HttpResponse> delete(DatabaseRow row, boolean force, boolean purge) {
+        return deleted.delete(row.spec().databaseId(), force, purge)
                 .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
                         ? CompletableFuture.completedStage(Responses.json(
                                 StatusCodes.ACCEPTED,
-                                DatabaseAnswers.json(DatabaseView.of(
-                                        found.row().spec(),
-                                        Lifecycle.DELETING.word(),
-                                        found.row().createdAt()))))
+                                DatabaseAnswers.json(
+                                        DatabaseView.of(row.spec(), Lifecycle.DELETING.word(), row.createdAt()))))
                         : answers.of(StatusCodes.ACCEPTED, reply));
     }
 
@@ -504,7 +527,7 @@ final class DatabaseRoutes {
         return lookUp(catalog, request).thenApply(found -> found.orElseThrow(DatabaseAnswers::notFound));
     }
 
-    private static CompletionStage<Optional<Found>> lookUp(Catalog catalog, ApiRequest request) {
+    static CompletionStage<Optional<Found>> lookUp(Catalog catalog, ApiRequest request) {
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.databases()
                         .find(tenant.id(), request.path("database"))

@@ -236,7 +236,10 @@ public final class HttpApi {
         // Every body is read as JSON, whatever type it is sent as: curl -d says it sends a form.
         return read(request, MAX_BODY_BYTES, materializer)
                 .thenApply(bytes -> JsonBody.parse(
-                        fields.isPresent() ? bytes.toArray() : JsonBody.NOTHING, fields.orElse(List.of())));
+                        fields.isPresent() && !(route.mayBeEmpty() && bytes.isEmpty())
+                                ? bytes.toArray()
+                                : JsonBody.NOTHING,
+                        fields.orElse(List.of())));
     }
 
     /** All of the body; fails with what to tell the client. */

@@ -19,6 +19,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
  * @param query   parameters that may be given
  * @param body    fields that may be in the body; empty if the body is not read
  * @param isRaw   whether the handler reads the body itself, and has limits of its own for size and time
+ * @param mayBeEmpty whether a request without a body counts as one without fields
  */
 record Route(
         HttpMethod method,
@@ -28,6 +29,7 @@ record Route(
         List<String> query,
         Optional<List<String>> body,
         boolean isRaw,
+        boolean mayBeEmpty,
         Handler handler) {
 
     enum Access {
@@ -46,16 +48,16 @@ record Route(
     }
 
     static Route of(HttpMethod method, String pattern, Handler handler) {
-        return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, handler);
+        return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, false, handler);
     }
 
     Route open() {
-        return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, handler);
+        return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, mayBeEmpty, handler);
     }
 
     /** Not for keys of one tenant. */
     Route accountWide() {
-        return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, handler);
+        return new Route(method, pattern, Access.ACCOUNT, needs, query, body, isRaw, mayBeEmpty, handler);
     }
 
     /**
@@ -63,23 +65,27 @@ record Route(
      * DatabaseRoutes#find}, and must not use the tenant's password.
      */
     Route forBranchKeys() {
-        return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, handler);
+        return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, handler);
     }
 
     Route needs(Permission... permissions) {
-        return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, handler);
+        return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, handler);
     }
 
     Route query(String... parameters) {
-        return new Route(method, pattern, access, needs, List.of(parameters), body, isRaw, handler);
+        return new Route(method, pattern, access, needs, List.of(parameters), body, isRaw, mayBeEmpty, handler);
     }
 
     Route body(List<String> fields) {
-        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, handler);
+        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, mayBeEmpty, handler);
+    }
+
+    Route optionalBody(List<String> fields) {
+        return new Route(method, pattern, access, needs, query, Optional.of(fields), isRaw, true, handler);
     }
 
     Route raw() {
-        return new Route(method, pattern, access, needs, query, body, true, handler);
+        return new Route(method, pattern, access, needs, query, body, true, mayBeEmpty, handler);
     }
 
     /** The named parts of {@code path}, if it matches. */

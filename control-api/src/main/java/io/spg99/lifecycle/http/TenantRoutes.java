@@ -6,7 +6,6 @@ import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.ConnectionLines;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +25,7 @@ final class TenantRoutes {
     private static final Logger LOG = LoggerFactory.getLogger(TenantRoutes.class);
 
     private final Catalog catalog;
-    private final Databases databases;
+    private final DeletedDatabases deleted;
     private final ApiServices services;
     private final ApiSettings settings;
     private final KeyedSerializer changes = new KeyedSerializer();
@@ -35,7 +34,7 @@ final class TenantRoutes {
         this.settings = settings;
         this.services = services;
         this.catalog = services.catalog();
-        this.databases = services.databases();
+        this.deleted = new DeletedDatabases(services);
     }
 
     List<Route> routes() {
@@ -53,7 +52,7 @@ final class TenantRoutes {
                         .needs(Permission.CAN_CREATE_TENANT),
                 Route.of(HttpMethods.DELETE, "/v2/tenants/{tenant}", this::delete)
                         .needs(Permission.CAN_DELETE)
-                        .query("cascade"),
+                        .query("cascade", DeletedDatabases.PURGE),
                 Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/credentials", this::credentials)
                         .needs(Permission.CAN_CREATE_DB),
                 Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/credentials/rotate", this::rotate)
@@ -142,20 +141,40 @@ final class TenantRoutes {
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         boolean cascade = request.flag("cascade");
-        return find(catalog, request)
+        boolean purge = DeletedDatabases.wantsPurge(request);
+        return (purge ? liveOrDeleted(request) : find(catalog, request))
                 .thenCompose(tenant -> catalog.tenants()
                         .delete(tenant.id(), cascade)
-                        .thenApply(ids -> {
-                            ids.forEach(this::deleteDatabase);
+                        .thenAccept(ids -> ids.forEach(id -> deleteDatabase(id, purge)))
+                        .thenCompose(begun -> purge
+                                ? catalog.deleted().of(tenant.id())
+                                : CompletableFuture.completedStage(List.<String>of()))
+                        .thenApply(hidden -> {
+                            hidden.forEach(id -> deleteDatabase(id, true));
                             Map<String, Object> json = json(tenant);
                             json.put("state", "deleting");
                             return Responses.json(StatusCodes.ACCEPTED, json);
                         }));
     }
 
-    /** Does not wait. If it fails, the Reconciler completes the deletion at the next start. */
-    private void deleteDatabase(String databaseId) {
-        databases.delete(databaseId, true).whenComplete((reply, failure) -> {
+    /** Only a global key gets here, and it sees every tenant. */
+    private CompletionStage<Tenant> liveOrDeleted(ApiRequest request) {
+        String name = request.path("tenant");
+        return catalog.tenants()
+                .find(name)
+                .thenCompose(live -> live.isPresent()
+                        ? CompletableFuture.completedStage(live)
+                        : catalog.deleted().tenant(name))
+                .thenApply(found -> {
+                    Tenant tenant = orNotFound(found);
+                    AuditedRequest.concerns(request.http(), tenant.id(), tenant.name(), Optional.empty());
+                    return tenant;
+                });
+    }
+
+    /** Does not wait. If it fails, the Reconciler completes the deletion, but keeps the data. */
+    private void deleteDatabase(String databaseId, boolean purge) {
+        deleted.delete(databaseId, true, purge).whenComplete((reply, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "cannot start the deletion of a database: database={} reason={}",

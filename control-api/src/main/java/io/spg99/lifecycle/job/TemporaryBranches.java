@@ -161,7 +161,7 @@ public final class TemporaryBranches {
         public void close() {
             renewal.ifPresent(timer -> {
                 timer.cancel();
-                logFailure("delete", databases.delete(spec.databaseId(), true))
+                logFailure("delete", databases.purge(spec.databaseId(), true))
                         .toCompletableFuture()
                         .join();
             });

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.sibling;
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.Protection;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,13 @@ final class Changes {
     private CompletionStage<?> beginDeletion(Statement statement, Entry target) {
         SiblingRules.requireReachable(statement.caller(), target, "drop");
         SiblingRules.requireManaged(target, "drop");
+        if (Protection.isOn(target.view().more())) {
+            throw Refusal.denied(
+                    "drop",
+                    "Database \"" + target.spec().name() + "\" is protected.",
+                    "Allow it with 'spg99 db set %s/%s --protected off'."
+                            .formatted(target.spec().tenant(), target.spec().name()));
+        }
         if (target.attributes().template()) {
             throw new Refusal(
                     "42809", "cannot drop a template database", "Use ALTER DATABASE ... IS_TEMPLATE false first.");

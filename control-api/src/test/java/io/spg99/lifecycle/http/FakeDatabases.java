@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
@@ -11,6 +12,7 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.History;
+import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Source;
@@ -28,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 
 /** Databases that change state at once; some names have a fate of their own. */
 final class FakeDatabases implements Databases, Histories {
@@ -66,6 +69,9 @@ final class FakeDatabases implements Databases, Histories {
 
     /** How many of the next renames are answered with Unavailable. */
     final AtomicInteger postponedRenames = new AtomicInteger();
+
+    /** Whether a deletion keeps the data. It gets the database's ID, like {@code DeletionPolicy.reserve}. */
+    volatile Function<String, CompletionStage<Boolean>> keeps = id -> CompletableFuture.completedStage(false);
 
     private static CompletionStage<DatabaseReply> done(DatabaseReply reply) {
         return CompletableFuture.completedStage(reply);
@@ -215,6 +221,26 @@ final class FakeDatabases implements Databases, Histories {
         if (database != null && database.spec().name().equals(BUSY) && !force) {
             return done(new DatabaseReply.Conflict("the database has 1 active connections: use force=true"));
         }
+        return keeps.apply(databaseId).thenCompose(kept -> kept ? hide(databaseId) : purge(databaseId, force));
+    }
+
+    private CompletionStage<DatabaseReply> hide(String databaseId) {
+        Known hidden = new Known(spec(databaseId), "deleting");
+        known.put(databaseId, hidden);
+        Instant now = Instant.now();
+        ObjectNode json = Json.MAPPER.valueToTree(view(hidden));
+        json.put("deleted_at", now.toString())
+                .put("purge_at", now.plusSeconds(3600).toString());
+        return done(new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1));
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
         return to(databaseId, "deleting");
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
+        return to(new Known(spec, "stopped"));
     }
 }

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseState.Gone;
 import io.spg99.lifecycle.database.InternalMessage.Answered;
 import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
+import io.spg99.lifecycle.database.InternalMessage.DeletionReserved;
 import io.spg99.lifecycle.database.InternalMessage.DemandInspected;
 import io.spg99.lifecycle.database.InternalMessage.Elapsed;
 import io.spg99.lifecycle.database.InternalMessage.FromFreeze;
@@ -55,6 +56,7 @@ import io.spg99.lifecycle.database.history.Restoration;
 import io.spg99.lifecycle.database.history.TimelineSwitch;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.provisioning.Creation;
+import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.provisioning.Removal;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.routing.ComputeEventHandler;
@@ -91,6 +93,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -135,7 +138,8 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * sleep   pools Idle -> generation Maintain -> Maintained -> stop
  * stop    StoppingStarted -> pools WriterGone -> generation Stop -> Ended -> quorum Release(g) -> GenerationEnded
  * restore RestoreStarted -> seal -> stop -> the old timeline archived -> TimelineReplaced -> quorum Create -> wake
- * delete  DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
+ * delete  StoppingStarted, DatabaseHidden -> generation killed -> GenerationEnded -> the catalog hides it -> WAL archived
+ * purge   DeletionStarted -> generation killed -> quorum Delete -> object storage -> catalog -> DatabaseDeleted
  * </pre>
  *
  * <p>This class routes each message to the part that handles it, and performs the {@link Step} that the part returns.
@@ -211,8 +215,20 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Scale(Profile profile, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
-    /** @param force also while client connections are active */
-    public record Delete(boolean force, ActorRef<DatabaseReply> replyTo)
+    /**
+     * @param force also while client connections are active
+     * @param purge the data is not kept; an earlier release sends no such field, and keeps no data
+     */
+    public record Delete(boolean force, boolean purge, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {
+
+        public Delete(boolean force, ActorRef<DatabaseReply> replyTo) {
+            this(force, false, replyTo);
+        }
+    }
+
+    /** See {@link Databases#undelete}. */
+    public record Undelete(String name, String tenant, Instant deletedAt, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
     /** See {@link Histories#locate}. */
@@ -313,6 +329,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Waking waking;
     private Creation creation;
     private Removal removal;
+    private Deletions deletions;
     private Reconfiguration reconfiguration;
     private Renaming renaming;
     private ComputeEventHandler computeEvents;
@@ -445,6 +462,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 creation,
                 disposal,
                 archiving::uploadEnded);
+        deletions = new Deletions(actor, pools, demand, slots, status, stopping, removal);
         TimelineSwitch timelineSwitch = new TimelineSwitch(actor, pools, storage, disposal, creation, () -> {
             boot.forgetTimeline();
             quorum.stop();
@@ -456,7 +474,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch, projection);
         questions = new HistoryQuestions(actor, storage, archiving);
         historyEvents = new HistoryEventHandler(
-                actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, removal, disposal));
+                actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, deletions, disposal));
         waking = new Waking(
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
@@ -577,7 +595,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         return switch (state) {
             case Absent absent -> onWithoutDatabase(absent, command);
             case Gone gone -> onWithoutDatabase(gone, command);
-            case Existing database -> onExisting(database, command);
+            case Existing database -> database.isHidden() ? onHidden(database, command) : onExisting(database, command);
         };
     }
 
@@ -592,6 +610,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 nothing instanceof Absent
                         ? onDeleteBeforeCreate(delete)
                         : answer(delete.replyTo(), new DatabaseReply.NotFound());
+            case Undelete undelete -> answer(undelete.replyTo(), new DatabaseReply.NotFound());
             case Describe describe -> answer(describe.replyTo(), new DatabaseReply.NotFound());
             case Look look -> answer(look.replyTo(), StatementsSeen.ASLEEP);
             case Start start -> answer(start.replyTo(), new DatabaseReply.NotFound());
@@ -606,7 +625,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Restore restore -> answer(restore.replyTo(), new DatabaseReply.NotFound());
             case ChangeGroup change -> answer(change.replyTo(), new DatabaseReply.NotFound());
             case Inspected inspected -> runNow(() -> status.onInspected(nothing, inspected));
-            case DeleteInspected inspected -> answer(inspected.replyTo(), new DatabaseReply.NotFound());
+            case DeleteInspected inspected -> answer(inspected.request().replyTo(), new DatabaseReply.NotFound());
+            case DeletionReserved reserved ->
+                runNow(() ->
+                        reserved.replyTo().ifPresent(replyTo -> actor.answer(replyTo, new DatabaseReply.NotFound())));
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
             case Move move -> runNow(() -> move.replyTo().tell(new Movable(actor.id(), move.generation())));
@@ -635,6 +657,21 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         };
     }
 
+    /** A hidden database refuses its users. Its WAL is still archived, and it can still leave its Safekeeper group. */
+    private Effect<DatabaseEvent, DatabaseState> onHidden(Existing database, Command command) {
+        return switch (command) {
+            case Describe describe -> onExisting(database, command);
+            case Delete delete -> onExisting(database, command);
+            case Undelete undelete -> onExisting(database, command);
+            case ChangeGroup change -> onExisting(database, command);
+            case LifecycleRequest other -> answer(other.replyTo(), new DatabaseReply.Conflict(Deletions.BEING_DELETED));
+            case Points points -> answer(points.replyTo(), new HistoryReply.Conflict(Deletions.BEING_DELETED));
+            case FromGateway lease -> runNow(() -> deletions.onLease(database, lease.command()));
+            case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
+            default -> onExisting(database, command);
+        };
+    }
+
     private Effect<DatabaseEvent, DatabaseState> onExisting(Existing database, Command command) {
         return switch (command) {
             case Create create -> perform(database, creation.onCreateAgain(database, create.replyTo()));
@@ -646,7 +683,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Change change -> perform(database, reconfiguration.onChange(database, change));
             case Rename rename -> perform(database, renaming.onRename(database, rename));
             case Scale scale -> perform(database, reconfiguration.onScale(database, scale));
-            case Delete delete -> perform(database, removal.onDelete(database, delete));
+            case Delete delete -> perform(database, deletions.onDelete(database, delete));
+            case Undelete undelete -> perform(database, deletions.onUndelete(database, undelete));
             case Locate locate -> runNow(() -> questions.onLocate(database, locate));
             case Points points -> perform(database, historyEvents.onPoints(database, points));
             case ShowHistory show -> runNow(() -> questions.onShow(database, show));
@@ -682,7 +720,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case Answered<?> answered -> onAnswered(database, answered);
             case Projected projected -> perform(database, projection.onProjected(database, projected.outcome()));
             case Inspected inspected -> runNow(() -> status.onInspected(database, inspected));
-            case DeleteInspected inspected -> perform(database, removal.onInspected(database, inspected));
+            case DeleteInspected inspected -> perform(database, deletions.onInspected(database, inspected));
+            case DeletionReserved reserved -> perform(database, deletions.onReserved(database, reserved));
             case DemandInspected inspected -> perform(database, waking.onDemandInspected(database, inspected));
             case PassivationInspected inspected -> perform(database, passivation.onInspected(database, inspected));
             case Elapsed elapsed -> onElapsed(database, elapsed.timer());

@@ -10,7 +10,9 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CooldownEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseHidden;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseRenamed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseUndeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
@@ -43,12 +45,14 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -88,6 +92,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
      * @param scale empty until a profile is first chosen or changed
      * @param known what is known of the timeline; empty until its first report
      * @param past empty for a database that began empty and has had one timeline and no restore point
+     * @param deletion empty unless the database is hidden, or was undeleted
      */
     record Existing(
             Lifecycle lifecycle,
@@ -102,8 +107,41 @@ public sealed interface DatabaseState extends LifecycleMessage {
             Optional<Instant> lastUsed,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Scaling> scale,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> known,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deletion> deletion)
             implements DatabaseState {
+
+        /** A database that was never deleted. */
+        public Existing(
+                Lifecycle lifecycle,
+                DatabaseSpec spec,
+                Optional<BaseMade> base,
+                int generation,
+                Optional<WriterAddress> writer,
+                int configured,
+                int failures,
+                Optional<String> lastError,
+                Instant createdAt,
+                Optional<Instant> lastUsed,
+                Optional<Scaling> scale,
+                Optional<Measures> known,
+                Optional<Timelines> past) {
+            this(
+                    lifecycle,
+                    spec,
+                    base,
+                    generation,
+                    writer,
+                    configured,
+                    failures,
+                    lastError,
+                    createdAt,
+                    lastUsed,
+                    scale,
+                    known,
+                    past,
+                    Optional.empty());
+        }
 
         /** Asleep, with a timeline that exists already. */
         static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
@@ -145,6 +183,31 @@ public sealed interface DatabaseState extends LifecycleMessage {
         @JsonIgnore
         public boolean isAsleep() {
             return lifecycle == Lifecycle.STOPPED || lifecycle == Lifecycle.ERROR;
+        }
+
+        /** Returns the deletion that hides the database. Its {@link Lifecycle} goes on, because its storage still needs work. */
+        public Optional<Deletion> hiddenBy() {
+            return deletion.filter(last -> last.undoneAt().isEmpty());
+        }
+
+        @JsonIgnore
+        public boolean isHidden() {
+            return hiddenBy().isPresent();
+        }
+
+        /** Returns when the database was hidden, once its writer has ended. From then on users no longer find it. */
+        public Optional<Instant> deletedAt() {
+            return hiddenBy().filter(last -> lifecycle != Lifecycle.STOPPING).map(Deletion::at);
+        }
+
+        /** Returns the earliest moment that the retention allows. */
+        public Instant historyStart(Instant now) {
+            Duration retention = spec.tunables().retention().history();
+            Instant usual = now.minus(retention);
+            return deletion.filter(last -> now.isBefore(last.holdsHistoryUntil(retention)))
+                    .map(Deletion::historyStart)
+                    .filter(usual::isAfter)
+                    .orElse(usual);
         }
 
         public Scaling scaling() {
@@ -206,6 +269,19 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return with(draft -> {
                 draft.spec = spec.withName(name);
                 draft.configured = 0;
+            });
+        }
+
+        private Existing hidden(DatabaseHidden event) {
+            return with(draft -> draft.deletion =
+                    Optional.of(new Deletion(event.at(), event.purgeAt(), historyStart(event.at()), Optional.empty())));
+        }
+
+        private Existing undeleted(DatabaseUndeleted event) {
+            Existing named = event.name().equals(spec.name()) ? this : renamed(event.name());
+            return named.with(draft -> {
+                draft.spec = named.spec.withTenant(event.tenant());
+                draft.deletion = deletion.map(last -> last.undone(event.at()));
             });
         }
 
@@ -359,6 +435,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         private Optional<Scaling> scale;
         private Optional<Measures> known;
         private Optional<Timelines> past;
+        private Optional<Deletion> deletion;
 
         private Draft(Existing from) {
             createdAt = from.createdAt;
@@ -374,6 +451,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             scale = from.scale;
             known = from.known;
             past = from.past;
+            deletion = from.deletion;
         }
 
         private void serves(WriterAddress address, int version) {
@@ -397,7 +475,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     lastUsed,
                     scale,
                     known,
-                    past);
+                    past,
+                    deletion);
         }
     }
 
@@ -475,6 +554,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));
             case RestorePointSet e -> database.with(database.timelines().withPoint(e.point()));
             case RestorePointRemoved e -> database.with(database.timelines().withoutPoint(e.timelineId()));
+            case DatabaseHidden e -> database.hidden(e);
+            case DatabaseUndeleted e -> database.undeleted(e);
             case DeletionStarted e -> database;
             case DatabaseDeleted e -> database;
         };

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,5 +52,21 @@ public interface Databases {
 
     CompletionStage<DatabaseReply> scale(String databaseId, Profile profile);
 
+    /** Keeps the data if the {@link DeletionPolicy} says so. The view in the answer then has the time of the purge. */
     CompletionStage<DatabaseReply> delete(String databaseId, boolean force);
+
+    /** Deletes a database for good, also one that is hidden. */
+    default CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
+        return delete(databaseId, force);
+    }
+
+    /**
+     * Ends the deletion of a hidden database, which the catalog must list again already. Repeating it is harmless.
+     *
+     * @param spec has the names that the catalog has for the database and its tenant
+     * @param deletedAt names the deletion, so that a late request does not undo a later one
+     */
+    default CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
+        return CompletableFuture.completedStage(new DatabaseReply.NotFound());
+    }
 }

@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * What Database actors need to archive, branch and restore.
+ * What Database actors need to archive, branch, restore and undelete.
  *
  * @param recovery how often the platform was recovered from its bucket
  * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
@@ -19,7 +19,18 @@ public record HistoryServices(
         int recovery,
         Supplier<Optional<String>> whyNoSeals,
         StorageLags lags,
-        Predicate<SafekeeperGroup> isRunning) {
+        Predicate<SafekeeperGroup> isRunning,
+        DeletionPolicy deletions) {
+
+    /** Keeps no deleted database. */
+    public HistoryServices(
+            TimelineHistories timelines,
+            int recovery,
+            Supplier<Optional<String>> whyNoSeals,
+            StorageLags lags,
+            Predicate<SafekeeperGroup> isRunning) {
+        this(timelines, recovery, whyNoSeals, lags, isRunning, DeletionPolicy.FINAL);
+    }
 
     /** Takes every group for running. */
     public HistoryServices(
@@ -30,6 +41,10 @@ public record HistoryServices(
     /** Without metrics. */
     public HistoryServices(TimelineHistories timelines, int recovery, Supplier<Optional<String>> whyNoSeals) {
         this(timelines, recovery, whyNoSeals, StorageLags.unbound());
+    }
+
+    public HistoryServices with(DeletionPolicy policy) {
+        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, policy);
     }
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */

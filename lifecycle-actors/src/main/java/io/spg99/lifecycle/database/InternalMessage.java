@@ -80,7 +80,14 @@ public sealed interface InternalMessage extends Database.Command {
     record Inspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity, Optional<Lsn> end)
             implements InternalMessage {}
 
-    record DeleteInspected(ActorRef<DatabaseReply> replyTo, Optional<PoolsEvent.Activity> activity)
+    record DeleteInspected(Database.Delete request, Optional<PoolsEvent.Activity> activity)
+            implements InternalMessage {}
+
+    /**
+     * @param replyTo empty if the database has expired
+     * @param keeps the result of {@link DeletionPolicy#reserve}
+     */
+    record DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, Outcome<Boolean> keeps)
             implements InternalMessage {}
 
     /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */

@@ -6,7 +6,9 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.CandidateStarting;
 import io.spg99.lifecycle.database.event.DatabaseEvent.CooldownEnded;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseCreated;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseDeleted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseHidden;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseRenamed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseUndeleted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DeletionStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.DrainStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.FormerTimelineDeleted;
@@ -80,6 +82,8 @@ public enum Lifecycle {
             new Row(CREATING, RestoreStarted.class, CREATING),
             new Row(CREATING, RestoreFailed.class, CREATING),
             new Row(CREATING, TimelineReplaced.class, CREATING),
+            new Row(CREATING, DatabaseHidden.class, CREATING),
+            new Row(CREATING, DatabaseUndeleted.class, CREATING),
             new Row(CREATING, DeletionStarted.class, DELETING),
             new Row(STOPPED, GenerationStarting.class, BOOTING),
             new Row(STOPPED, TunablesChanged.class, STOPPED),
@@ -93,6 +97,8 @@ public enum Lifecycle {
             new Row(STOPPED, RestorePointSet.class, STOPPED),
             new Row(STOPPED, RestorePointRemoved.class, STOPPED),
             new Row(STOPPED, TimelineReplaced.class, CREATING),
+            new Row(STOPPED, DatabaseHidden.class, STOPPED),
+            new Row(STOPPED, DatabaseUndeleted.class, STOPPED),
             new Row(STOPPED, DeletionStarted.class, DELETING),
             new Row(BOOTING, GenerationStarting.class, BOOTING),
             new Row(BOOTING, GenerationFailed.class, BOOTING),
@@ -142,6 +148,8 @@ public enum Lifecycle {
             new Row(STOPPING, FormerTimelineDeleted.class, STOPPING),
             new Row(STOPPING, RestorePointSet.class, STOPPING),
             new Row(STOPPING, RestorePointRemoved.class, STOPPING),
+            new Row(STOPPING, DatabaseHidden.class, STOPPING),
+            new Row(STOPPING, DatabaseUndeleted.class, STOPPING),
             new Row(STOPPING, DeletionStarted.class, DELETING),
             new Row(ERROR, GenerationStarting.class, BOOTING),
             new Row(ERROR, TunablesChanged.class, ERROR),
@@ -155,6 +163,8 @@ public enum Lifecycle {
             new Row(ERROR, RestorePointSet.class, ERROR),
             new Row(ERROR, RestorePointRemoved.class, ERROR),
             new Row(ERROR, TimelineReplaced.class, CREATING),
+            new Row(ERROR, DatabaseHidden.class, ERROR),
+            new Row(ERROR, DatabaseUndeleted.class, ERROR),
             new Row(ERROR, DeletionStarted.class, DELETING),
             new Row(DELETING, DatabaseDeleted.class, DELETED));
 

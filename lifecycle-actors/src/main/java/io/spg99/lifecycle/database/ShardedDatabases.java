@@ -13,6 +13,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -172,6 +173,19 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public CompletionStage<DatabaseReply> delete(String databaseId, boolean force) {
         return ask(databaseId, replyTo -> new Database.Delete(force, replyTo), askTimeout);
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
+        return ask(databaseId, replyTo -> new Database.Delete(force, true, replyTo), askTimeout);
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
+        return ask(
+                spec.databaseId(),
+                replyTo -> new Database.Undelete(spec.name(), spec.tenant(), deletedAt, replyTo),
+                askTimeout);
     }
 
     @Override

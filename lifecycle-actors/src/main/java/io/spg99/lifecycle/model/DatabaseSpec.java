@@ -47,6 +47,10 @@ public record DatabaseSpec(
         return new DatabaseSpec(databaseId, changed, tenantId, tenant, roleName, size, timelineId, tunables, from);
     }
 
+    public DatabaseSpec withTenant(String changed) {
+        return new DatabaseSpec(databaseId, name, tenantId, changed, roleName, size, timelineId, tunables, from);
+    }
+
     public TimelineId timeline() {
         return new TimelineId(timelineId);
     }

@@ -25,6 +25,8 @@ import java.util.Optional;
  * @param broughtBack by the last restore or reset, or else by the creation of the branch; empty if only data came back
  * @param postgresBuild the name of the PostgreSQL build that the current timeline runs on
  * @param prepared present for a masked or schema-only branch
+ * @param deletedAt present once a deleted database whose data is kept has no writer; the catalog then hides it
+ * @param purgeAt until when a deleted database can be undeleted; empty if its deletion is final
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record HistoryView(
@@ -43,12 +45,53 @@ public record HistoryView(
         Optional<Long> liveBytes,
         Optional<BroughtBack> broughtBack,
         Optional<String> postgresBuild,
-        Optional<PreparedView> prepared) {
+        Optional<PreparedView> prepared,
+        Optional<Instant> deletedAt,
+        Optional<Instant> purgeAt) {
 
     public HistoryView {
         // Earlier releases wrote views without these fields.
         historyRetention = Objects.requireNonNullElse(historyRetention, Retention.DEFAULT.formatHistory());
         restoring = Objects.requireNonNullElse(restoring, false);
+    }
+
+    /** Of a database that is not deleted. */
+    public HistoryView(
+            Optional<String> parent,
+            Optional<String> parentId,
+            Optional<Instant> branchedAt,
+            Optional<String> branchedLsn,
+            String historyRetention,
+            Optional<Instant> expiresAt,
+            Optional<Instant> archivedAt,
+            Optional<String> archivedLsn,
+            long archiveLagSeconds,
+            Optional<Long> historyBytes,
+            Boolean restoring,
+            Optional<Instant> historyDueAt,
+            Optional<Long> liveBytes,
+            Optional<BroughtBack> broughtBack,
+            Optional<String> postgresBuild,
+            Optional<PreparedView> prepared) {
+        this(
+                parent,
+                parentId,
+                branchedAt,
+                branchedLsn,
+                historyRetention,
+                expiresAt,
+                archivedAt,
+                archivedLsn,
+                archiveLagSeconds,
+                historyBytes,
+                restoring,
+                historyDueAt,
+                liveBytes,
+                broughtBack,
+                postgresBuild,
+                prepared,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Of a database that was not prepared. */

@@ -40,6 +40,8 @@ public sealed interface Fact {
 
     record UnfinishedImport(String database) implements Fact {}
 
+    record Protected(String tenant, String database) implements Fact {}
+
     /** The history has as many restores as it may have. */
     record FullHistory(int restores) implements Fact {}
 

@@ -11,6 +11,7 @@ import static io.spg99.lifecycle.preflight.Action.RESTORE;
 import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
 
 import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.preflight.Obstacle.Kind;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -65,6 +66,8 @@ public final class Preflight {
                         Kind.CONFLICT,
                         "the import into \"" + unfinished.database()
                                 + "\" is unfinished: complete it first, or run it again if it has failed");
+            case Fact.Protected guarded ->
+                when(is(RESET), Kind.CONFLICT, Protection.refusal(guarded.tenant(), guarded.database(), "reset"));
             case Fact.FullHistory full ->
                 when(
                         action.replacesTimeline(),

@@ -22,6 +22,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -270,6 +271,8 @@ class EveryRequestIsAnsweredTest {
                 Map.entry(GroupMove.class, new GroupMove(SafekeeperGroup.FIRST, new SafekeeperGroup(2), false)),
                 Map.entry(Optional.class, Optional.empty()),
                 Map.entry(List.class, List.of()),
+                Map.entry(String.class, "app"),
+                Map.entry(Instant.class, Samples.AT),
                 Map.entry(int.class, 10),
                 Map.entry(boolean.class, false));
         Class<?>[] fields = Stream.of(type.getRecordComponents())

@@ -102,6 +102,17 @@ class GoldenEventsTest {
     }
 
     @Test
+    void theStateOfAnUndeletedDatabaseIsRead() throws Exception {
+        DatabaseState hidden = DatabaseState.transition(
+                LifecycleTest.in(Lifecycle.STOPPED),
+                new DatabaseEvent.DatabaseHidden(Samples.AT.plusSeconds(3600), Samples.AT));
+        check(hidden, ".hidden");
+        check(
+                DatabaseState.transition(hidden, new DatabaseEvent.DatabaseUndeleted("shop", "acme", Samples.AT)),
+                ".undeleted");
+    }
+
+    @Test
     void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
         Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");

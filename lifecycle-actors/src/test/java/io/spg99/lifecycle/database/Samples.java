@@ -160,6 +160,8 @@ public final class Samples {
             new FormerTimelineDeleted(TIMELINE.value(), AT),
             new RestorePointSet(POINT, AT),
             new RestorePointRemoved(POINT.timelineId(), AT),
+            new DatabaseEvent.DatabaseHidden(AT.plusSeconds(3600), AT),
+            new DatabaseEvent.DatabaseUndeleted("shop", "acme", AT),
             new DeletionStarted(AT),
             new DatabaseDeleted(AT));
 

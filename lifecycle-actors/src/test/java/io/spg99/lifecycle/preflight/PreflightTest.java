@@ -55,6 +55,11 @@ class PreflightTest {
     }
 
     @Test
+    void protectionForbidsOnlyWhatBringsTheRowsOfAnotherDatabase() {
+        assertEquals(Set.of(RESET), forbidden(new Fact.Protected("acme", "shop")));
+    }
+
+    @Test
     void rightsComeBeforeAllOtherObstacles() {
         assertEquals(Set.of(RESET), forbidden(Plain.KEY_CANNOT_CREATE));
         assertEquals(Set.of(BUILD_CHANGE), forbidden(Plain.KEY_CANNOT_DELETE));

@@ -212,7 +212,7 @@ class AddedMachineIT {
                     return name;
                 }
             }
-            api.delete(DATABASES + "/" + name + "?force=true");
+            api.delete(DATABASES + "/" + name + "?force=true&purge=true");
         }
     }
 

@@ -61,7 +61,7 @@ final class UnevenBuilds {
         drain(created.getLast());
 
         for (String database : created) {
-            cluster.api(1).delete(DATABASES + database + "?force=true");
+            cluster.api(1).delete(DATABASES + database + "?force=true&purge=true");
             await(
                     database + " is deleted",
                     () -> cluster.api(1).get(DATABASES + database).status() == 404);

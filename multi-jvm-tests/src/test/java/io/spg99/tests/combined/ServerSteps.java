@@ -58,6 +58,20 @@ final class ServerSteps {
         return "generation " + generation;
     }
 
+    /** The database comes back asleep, with everything that the model has. */
+    static String deleteAndUndelete(Scenario scenario, Model database) throws SQLException {
+        Tenant tenant = scenario.tenant;
+        String path = tenant.path(database.name);
+        Tenant.accepted(tenant.api().delete(path + "?force=true"));
+        Tenant.await("the deletion").until(() -> tenant.api().get(path).status() == 404);
+        tenant.closeSession(database);
+        Tenant.assertFails(
+                () -> tenant.logInAsOwner(database.name, database.password).close(), "3D000", SqlSteps.WRONG_PASSWORD);
+        Tenant.accepted(tenant.post(database, "undelete", Map.of()));
+        database.isAsleep = scenario.random.nextBoolean();
+        return database.isAsleep ? "left asleep" : "woken";
+    }
+
     /** The rules read the replica after each step, for as long as the database has one. */
     static String readReplica(Scenario scenario, Model database) throws SQLException {
         if (database.replicas == 0) {

@@ -20,6 +20,7 @@ enum Step {
     KILL_WRITER(ServerSteps::killWriter),
     READ_REPLICA(ServerSteps::readReplica),
     SET_LIMIT(ServerSteps::setLimit),
+    UNDELETE(ServerSteps::deleteAndUndelete),
     BRANCH(BranchSteps::branch),
     MASK(BranchSteps::mask),
     RESET(BranchSteps::reset),

@@ -120,7 +120,7 @@ final class Tenant implements AutoCloseable {
         return DriverManager.getConnection(dev.jdbcUrl(database), READER + "." + owner, withPassword);
     }
 
-    /** Returns a pooled session of the owner that stays open, as an application's does. No step may end it. */
+    /** Returns a pooled session of the owner that stays open, as an application's does. Only a deletion may end it. */
     Connection session(Model database) throws SQLException {
         Connection session = sessions.get(database.name);
         if (session == null) {
@@ -132,6 +132,13 @@ final class Tenant implements AutoCloseable {
         return session;
     }
 
+    void closeSession(Model database) throws SQLException {
+        Connection session = sessions.remove(database.name);
+        if (session != null) {
+            session.close();
+        }
+    }
+
     void execute(Model database, String sql) throws SQLException {
         execute(session(database), sql);
     }
@@ -141,6 +148,6 @@ final class Tenant implements AutoCloseable {
         for (Connection session : sessions.values()) {
             session.close();
         }
-        accepted(api().delete("/v2/tenants/" + name + "?cascade=true"));
+        accepted(api().delete("/v2/tenants/" + name + "?cascade=true&purge=true"));
     }
 }

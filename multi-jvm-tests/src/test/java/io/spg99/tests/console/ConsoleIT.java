@@ -154,6 +154,21 @@ class ConsoleIT {
         List<String> complaints = browser.complaints();
         complaints.removeIf(complaint -> complaint.matches(".*/dbs/shop - .* status of 404 .*"));
         assertEquals(List.of(), complaints);
+
+        browser.click("main a", "Recently deleted");
+        browser.see("td.name", "demo / shop");
+        browser.click("main button", "Undelete");
+        browser.click("dialog button", "Undelete");
+        browser.see(".now .state", "Asleep");
+        assertEquals(changed.path("id"), api.database("demo", "shop").path("id"));
+        page("#/deleted");
+        assertEquals(202, api.delete("/v2/tenants/demo/dbs/shop").status());
+        browser.see("td.name", "demo / shop");
+        browser.click("main button", "Purge");
+        browser.write("dialog input[name=sure]", "shop");
+        browser.click("dialog button", "Purge");
+        browser.see(".message", "shop is being purged.");
+        assertEquals(404, api.post("/v2/tenants/demo/dbs/shop/undelete", "").status());
     }
 
     @Test

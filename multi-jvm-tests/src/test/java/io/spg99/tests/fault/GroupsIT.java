@@ -274,6 +274,13 @@ class GroupsIT {
         source.execute("moved", "INSERT INTO item VALUES (10)");
         await("a change is applied", () -> subscriber.number("SELECT sum(n) FROM item") == 11);
 
+        TestDatabase deleted = create(",\"safekeeper_group\":2,\"logical_replication\":true");
+        deleted.execute(
+                "CREATE TABLE item AS SELECT 5 AS n",
+                "SELECT pg_create_logical_replication_slot('unread', 'pgoutput')");
+        deleted.await(json -> !json.path("slots").isEmpty());
+        assertEquals(202, api().delete(deleted.path() + "?force=true").status());
+
         assertEquals(202, api().post(GROUPS + "2/drain", "").status());
         await(
                 "only the slot's database is left",
@@ -284,6 +291,9 @@ class GroupsIT {
                                 .startsWith(name(publisher) + ": replication slots"));
 
         assertEquals("stopped", sleeping.describe().path("state").asText());
+        assertEquals(200, api().post(deleted.path() + "/undelete", "").status());
+        assertEquals(1, groupOf(deleted));
+        assertEquals(5, deleted.number("SELECT n FROM item"));
         assertEquals(7, sleeping.number("SELECT n FROM item"));
         subscriber.await(json -> json.path("state").asText().equals("ready"));
         source.execute("moved", "INSERT INTO item VALUES (100)");
@@ -331,7 +341,9 @@ class GroupsIT {
             destroySecondGroup(sleeping.tenant());
             // They would rightly notice that the last commits have vanished.
             second.values().forEach(Ledger::close);
-            assertEquals(202, api().delete(unwanted.path() + "?force=true").status());
+            assertEquals(
+                    202,
+                    api().delete(unwanted.path() + "?force=true&purge=true").status());
             await("health names the group", () -> api().text("/v2/health").contains("commits in group 2 wait"));
             assertRefused(409, "spg99 groups recover 2", move(sleeping, 1));
             assertEquals(1, groupOf(create("")));

@@ -105,7 +105,7 @@ class HistoryIT {
     private static void verify(Ledger ledger, TestDatabase branch, Moment moment) throws Exception {
         ledger.verify(branch.url(), moment.from(), moment.to());
         branch.amcheck();
-        branch.platform().dev().api().delete(branch.path() + "?force=true");
+        branch.platform().dev().api().delete(branch.path() + "?force=true&purge=true");
     }
 
     @Test
@@ -255,7 +255,7 @@ class HistoryIT {
     }
 
     private static void delete(Platform platform, TestDatabase database) {
-        platform.dev().api().delete(database.path() + "?force=true");
+        platform.dev().api().delete(database.path() + "?force=true&purge=true");
         Awaitility.await("deletion")
                 .atMost(Limits.HANG)
                 .until(() -> platform.dev().api().get(database.path()).status() == 404);

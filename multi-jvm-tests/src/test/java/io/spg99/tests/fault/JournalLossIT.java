@@ -142,7 +142,7 @@ class JournalLossIT {
         } finally {
             ledgers.forEach(Ledger::close);
             for (int i = 0; i < DATABASES; i++) {
-                dev.api().delete("/v2/tenants/" + tenant + "/dbs/busy" + i + "?force=true");
+                dev.api().delete("/v2/tenants/" + tenant + "/dbs/busy" + i + "?force=true&purge=true");
             }
         }
         Figures.report("journal lost: the next login", logins);

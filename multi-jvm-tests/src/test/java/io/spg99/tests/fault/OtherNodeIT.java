@@ -135,7 +135,7 @@ class OtherNodeIT {
 
             deleted.awaitProfile("L2");
             assertTrue(runsThere(deleted));
-            platform.dev().api().delete("/v2/tenants/" + deleted.tenant() + "/dbs/app?force=true");
+            platform.dev().api().delete("/v2/tenants/" + deleted.tenant() + "/dbs/app?force=true&purge=true");
             awaitNothing(other, deleted);
 
             assertEquals(1000, database.number("SELECT count(*) FROM counted"));

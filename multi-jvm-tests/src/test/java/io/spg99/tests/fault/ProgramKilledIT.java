@@ -239,7 +239,8 @@ class ProgramKilledIT {
 
     private void delete(Known database) {
         database.deletionAsked = true;
-        database.deleted = dev.api().delete(path(database) + "?force=true").status() == 202;
+        database.deleted =
+                dev.api().delete(path(database) + "?force=true&purge=true").status() == 202;
     }
 
     private static String path(Known database) {

@@ -231,6 +231,6 @@ record TestDatabase(
     }
 
     void delete() {
-        platform.dev().api().delete("/v2/tenants/" + tenant + "?cascade=true");
+        platform.dev().api().delete("/v2/tenants/" + tenant + "?cascade=true&purge=true");
     }
 }

@@ -27,8 +27,9 @@ final class CatalogReader implements AutoCloseable {
             "SELECT to_regclass('catalog.database') IS NOT NULL AND to_regclass('public.snapshot') IS NOT NULL";
 
     private static final String DATABASES = """
-            SELECT d.id, t.name, d.name FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
-            ORDER BY t.name, d.name""";
+            SELECT d.id, coalesce(t.name, d.spec ->> 'tenant'), coalesce(d.name, (d.spec ->> 'name') || ' (deleted)')
+            FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+            ORDER BY 2, 3""";
 
     /** @param stored empty if the database's events cannot be read */
     record Entry(TimelineOwner owner, Optional<StoredDatabase> stored) {}

@@ -34,6 +34,7 @@ import java.util.Optional;
  * RestorePointSet+ RestorePointRemoved FormerTimelineDeleted  a restore point
  * DatabaseRenamed                                             only while no writer serves or starts
  * TimelineMeasured                                            positions and sizes, for people
+ * DatabaseHidden DatabaseUndeleted                            a deletion that keeps the data, and its undoing
  * DeletionStarted  DatabaseDeleted                            the end
  * </pre>
  */
@@ -229,6 +230,12 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
 
     /** The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. */
     record RestorePointRemoved(String timelineId, Instant at) implements DatabaseEvent {}
+
+    /** Users see the database as deleted. It starts no writer, and keeps its data until {@code purgeAt}. */
+    record DatabaseHidden(Instant purgeAt, Instant at) implements DatabaseEvent {}
+
+    /** The database, or its tenant, has another name than before if the old one was taken meanwhile. */
+    record DatabaseUndeleted(String name, String tenant, Instant at) implements DatabaseEvent {}
 
     record DeletionStarted(Instant at) implements DatabaseEvent {}
 

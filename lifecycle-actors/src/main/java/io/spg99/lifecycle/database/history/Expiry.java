@@ -9,7 +9,7 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
-import io.spg99.lifecycle.database.provisioning.Removal;
+import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -36,7 +36,7 @@ public final class Expiry {
     private final DatabaseContext actor;
     private final StorageProgress storage;
     private final CatalogProjection projection;
-    private final Removal removal;
+    private final Deletions deletions;
     private final TimelineDisposal disposal;
 
     private boolean trimming;
@@ -46,26 +46,39 @@ public final class Expiry {
     private Instant trimPause = Instant.MIN;
 
     private Instant formerPause = Instant.MIN;
+    private Instant deletionPause = Instant.MIN;
 
     public Expiry(
             DatabaseContext actor,
             StorageProgress storage,
             CatalogProjection projection,
-            Removal removal,
+            Deletions deletions,
             TimelineDisposal disposal) {
         this.actor = actor;
         this.storage = storage;
         this.projection = projection;
-        this.removal = removal;
+        this.deletions = deletions;
         this.disposal = disposal;
     }
 
-    /** Returns the step that deletes the database, if it has expired. */
+    /** Begins the deletion or the purge of the database if it is due. Returns the step if that has events to persist. */
     Optional<Step.Go> deleteIfExpired(Existing database) {
-        return plan(database)
-                .expiresAt()
-                .filter(time -> !time.isAfter(actor.now()))
-                .map(time -> removal.begin("the database has expired"));
+        if (deletionDueAt(plan(database))
+                .filter(due -> !due.isAfter(actor.now()))
+                .isEmpty()) {
+            return Optional.empty();
+        }
+        Step.Go step = deletions.onDue(database);
+        if (!step.events().isEmpty()) {
+            return Optional.of(step);
+        }
+        deletionPause = actor.now().plus(actor.timings().errorPause());
+        step.then().accept(database);
+        return Optional.empty();
+    }
+
+    private Optional<Instant> deletionDueAt(HistoryPlan plan) {
+        return plan.deletionDueAt().map(due -> later(due, deletionPause));
     }
 
     private HistoryPlan plan(Existing database) {
@@ -88,7 +101,7 @@ public final class Expiry {
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
             trim(plan, now);
         }
-        Stream.of(plan.expiresAt(), plan.firstPointExpiry(), former, trim)
+        Stream.of(deletionDueAt(plan), plan.firstPointExpiry(), former, trim)
                 .flatMap(Optional::stream)
                 .filter(due -> due.isAfter(now))
                 .min(Comparator.naturalOrder())

@@ -70,8 +70,7 @@ public final class HistoryQuestions {
         Measures known = storage.known(database);
         Instant archivedAt = Window.archivedAt(database, known);
         // An LSN is too old if a commit follows it that has left the window, so the archive must have all of those.
-        Instant windowStart =
-                actor.now().minus(database.spec().tunables().retention().history());
+        Instant windowStart = database.historyStart(actor.now());
         return moment.lsn()
                         .filter(lsn ->
                                 !lsn.isAfter(Window.archivedEnd(database, known)) && archivedAt.isAfter(windowStart))

@@ -61,7 +61,10 @@ final class RestoreChecks {
     Verdict check(Existing database, Optional<Copy> from, List<? extends Fact> facts) {
         return Preflight.check(
                 from.map(copy -> Action.of(copy, database.spec().databaseId())).orElse(Action.RECOVERY),
-                Stream.concat(facts.stream(), StateFacts.ofReplication(storage.known(database)).stream())
+                Stream.concat(
+                                facts.stream(),
+                                StateFacts.ofReplication(storage.known(database)).stream()
+                                        .filter(fact -> !database.isHidden()))
                         .toList());
     }
 }

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -48,6 +49,9 @@ final class StateFacts {
     static List<Fact> ofRequest(Existing database, Copy asked) {
         DatabaseSpec spec = database.spec();
         List<Fact> facts = new ArrayList<>();
+        if (Protection.isOn(spec.tunables().more())) {
+            facts.add(new Fact.Protected(spec.tenant(), spec.name()));
+        }
         if (asked.preparation().isPresent()) {
             facts.add(Fact.Plain.PREPARATION_ASKED);
         }

@@ -5,8 +5,6 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
-import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
-import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.TimelineStore;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.Computes;
@@ -32,10 +30,9 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
-import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Deletes a database: it kills the writer, and then removes the data. Its progress is not persisted, so an actor that
+ * Purges a database: it kills the writer, and then removes the data. Its progress is not persisted, so an actor that
  * recovers repeats every removal.
  */
 public final class Removal {
@@ -98,48 +95,11 @@ public final class Removal {
         this.uploadEnded = uploadEnded;
     }
 
-    /** Deletes a running database only if it has no connections, or if the caller forces it. */
-    public Step.Go onDelete(Existing database, Database.Delete delete) {
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return actor.reply(delete.replyTo(), status.accepted(database));
-        }
-        if (delete.force() || database.lifecycle() != Lifecycle.READY) {
-            return begin(delete.replyTo());
-        }
-        return Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(delete.replyTo(), activity)));
-    }
-
-    public Step.Go onInspected(Existing database, DeleteInspected inspected) {
-        ActorRef<DatabaseReply> replyTo = inspected.replyTo();
-        if (database.lifecycle() == Lifecycle.DELETING) {
-            return actor.reply(replyTo, status.accepted(database));
-        }
-        if (database.lifecycle() != Lifecycle.READY) {
-            return begin(replyTo);
-        }
-        if (inspected.activity().isEmpty()) {
-            return actor.reply(
-                    replyTo,
-                    new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
-        }
-        int connections = inspected.activity().get().connections() + demand.readSessions();
-        return connections > 0
-                ? actor.reply(
-                        replyTo,
-                        new DatabaseReply.Conflict("the database has " + connections
-                                + " active connections: close them, or delete with force=true"))
-                : begin(replyTo);
-    }
-
     /** A database that is being deleted leaves its group without a move. */
     public Step.Go onChangeGroup(Existing database, Database.ChangeGroup change) {
         groupLost |= change.move().lost()
                 && change.move().from().equals(database.spec().timeline().group());
         return actor.reply(change.replyTo(), status.accepted(database));
-    }
-
-    private Step.Go begin(ActorRef<DatabaseReply> replyTo) {
-        return status.acceptAfter(begin("deletion requested"), replyTo);
     }
 
     public Step.Go begin(String reason) {

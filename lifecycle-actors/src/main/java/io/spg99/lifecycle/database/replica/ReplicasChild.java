@@ -126,6 +126,7 @@ public final class ReplicasChild {
                 || event instanceof DatabaseEvent.WakeFailed
                 || event instanceof DatabaseEvent.DatabaseRenamed
                 || event instanceof DatabaseEvent.TimelineReplaced
+                || event instanceof DatabaseEvent.DatabaseHidden
                 || event instanceof DatabaseEvent.DeletionStarted;
     }
 

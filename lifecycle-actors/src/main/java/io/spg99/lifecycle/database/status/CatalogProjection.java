@@ -104,7 +104,11 @@ public final class CatalogProjection {
     /** Sends the catalog the state changes that it has not received yet, and the current view. */
     public void publish(DatabaseState state) {
         actor.timers().cancel(Timer.TELL_WAKE);
-        stateChanges.announce();
+        // A reader of the feed must no longer find a database that the feed calls deleted, so that change follows the
+        // view.
+        if (!(state instanceof Existing hidden && hidden.deletedAt().isPresent())) {
+            stateChanges.announce();
+        }
         if (state instanceof Existing database) {
             project(database);
         }
@@ -139,6 +143,8 @@ public final class CatalogProjection {
                 operations.onReported(report);
                 if (writeAgain) {
                     project(database);
+                } else if (database.isHidden()) {
+                    stateChanges.announce();
                 } else if (measuresDue
                         && database.lifecycle() == Lifecycle.READY
                         && !database.scaleState().frozen()) {

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage.Inspected;
+import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -20,6 +21,7 @@ import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.HistoryView;
 import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.ReadersView;
@@ -160,7 +162,11 @@ public final class DatabaseStatus {
         Optional<Source> parent = database.spec().from().map(Copy::source);
         boolean restoring = TimelineFacts.isBeingReplaced(database, actor.services());
         boolean complete = TimelineFacts.isFullyArchived(database, known);
-        boolean hasWork = restoring || (database.isAsleep() && !complete) || storage.lacksLastSnapshot(database);
+        boolean purging = database.lifecycle() == Lifecycle.DELETING;
+        boolean hasWork = restoring
+                || (purging && database.isHidden())
+                || (database.isAsleep() && !complete)
+                || storage.lacksLastSnapshot(database);
         return new HistoryView(
                 parent.map(Source::databaseName),
                 parent.map(Source::databaseId),
@@ -182,7 +188,9 @@ public final class DatabaseStatus {
                 plan.liveBytes(),
                 database.timelines().broughtBack(),
                 database.begin().map(actor.services().timelines()::buildOf),
-                database.spec().preparation().map(PreparedView::of));
+                database.spec().preparation().map(PreparedView::of),
+                database.deletedAt(),
+                database.hiddenBy().filter(last -> !purging).map(Deletion::purgeAt));
     }
 
     /** Returns the number of the last persisted event, by which the catalog orders views. */

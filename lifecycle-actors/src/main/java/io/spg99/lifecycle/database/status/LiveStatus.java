@@ -44,7 +44,7 @@ record LiveStatus(
                 spec.name(),
                 spec.tenant(),
                 spec.size(),
-                database.lifecycle().word(),
+                (database.isHidden() ? Lifecycle.DELETING : database.lifecycle()).word(),
                 spec.timelineId(),
                 database.generation(),
                 Optional.of(worker),

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.status;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -63,19 +64,35 @@ public final class StateChangePublisher {
                     .forEach(loss -> note(
                             before, after, "loss", loss.kind(), "lost", loss.message(), Optional.of(replacing.id()))));
         }
-        if (before.lifecycle() != after.lifecycle()) {
-            note(
-                    before,
-                    after,
-                    "state",
-                    before.lifecycle().word(),
-                    after.lifecycle().word(),
-                    reason,
-                    operation.map(LongOperation::id));
-        }
+        noteState(before, after, reason, operation.map(LongOperation::id));
         if (before instanceof Existing from && after instanceof Existing to && from.scaleState() != to.scaleState()) {
             noteScale(from, events, reason);
         }
+    }
+
+    private void noteState(DatabaseState before, DatabaseState after, String reason, Optional<String> operationId) {
+        Lifecycle from = shown(before);
+        Lifecycle to = shown(after);
+        if (from == to) {
+            if (before.lifecycle() != after.lifecycle()) {
+                log.accept("hidden: " + before.lifecycle().word() + " -> "
+                        + after.lifecycle().word() + ", " + reason);
+            }
+            return;
+        }
+        if (to == Lifecycle.DELETED && from != Lifecycle.DELETING && after instanceof Existing) {
+            note(before, after, "state", from.word(), Lifecycle.DELETING.word(), reason, operationId);
+            from = Lifecycle.DELETING;
+        }
+        note(before, after, "state", from.word(), to.word(), reason, operationId);
+    }
+
+    /** The feed shows a deletion that keeps the data like any other, and nothing of what follows it. */
+    private static Lifecycle shown(DatabaseState state) {
+        if (state instanceof Existing database && database.isHidden()) {
+            return database.deletedAt().isPresent() ? Lifecycle.DELETED : Lifecycle.DELETING;
+        }
+        return state.lifecycle();
     }
 
     /** Notes each scale state that the events pass through. */

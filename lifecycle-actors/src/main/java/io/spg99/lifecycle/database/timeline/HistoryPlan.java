@@ -4,6 +4,8 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Deletion;
+import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -38,6 +40,21 @@ public record HistoryPlan(Existing database, Measures known) {
         return database.spec().tunables().retention().expiresAt();
     }
 
+    /** Returns when a hidden database is to be purged, or when any other one is to be deleted. */
+    public Optional<Instant> deletionDueAt() {
+        return Protection.isOn(database.spec().tunables().more())
+                ? Optional.empty()
+                : database.hiddenBy().map(Deletion::purgeAt).or(this::expiresAt);
+    }
+
+    /** No history expires while the database is hidden, nor in the first retention period after that. */
+    private Optional<Instant> unlessHeld(Optional<Instant> due) {
+        Instant held = database.deletion()
+                .map(last -> last.holdsHistoryUntil(retention()))
+                .orElse(Instant.MIN);
+        return due.filter(time -> !database.isHidden()).map(time -> Collections.max(List.of(time, held)));
+    }
+
     Optional<Timelines.Former> oldestFormer() {
         return database.timelines().former().stream().findFirst();
     }
@@ -51,7 +68,8 @@ public record HistoryPlan(Existing database, Measures known) {
         if (abandoned().isPresent()) {
             return Optional.of(database.createdAt());
         }
-        return oldestFormer().map(former -> former.until().plus(Collections.max(List.of(retention(), UNDO_TIME))));
+        return unlessHeld(oldestFormer()
+                .map(former -> former.until().plus(Collections.max(List.of(retention(), UNDO_TIME)))));
     }
 
     /** The window begins in this timeline, so no other has history to delete. */
@@ -65,6 +83,10 @@ public record HistoryPlan(Existing database, Measures known) {
 
     /** Returns when history before the window is to be deleted; empty if there will be none without a new snapshot. */
     public Optional<Instant> trimDueAt() {
+        return unlessHeld(trimByRetention());
+    }
+
+    private Optional<Instant> trimByRetention() {
         if (!database.hasStarted() && oldestFormer().isEmpty()) {
             return Optional.empty();
         }
@@ -101,7 +123,7 @@ public record HistoryPlan(Existing database, Measures known) {
     /** Returns the first time at which something expires, or a restore point is to be sealed. */
     public Optional<Instant> nextExpiry() {
         Optional<Instant> seal = database.timelines().unsealedPoint().map(RestorePoint::createdAt);
-        return Stream.of(expiresAt(), formerDueAt(), trimDueAt(), firstPointExpiry(), seal)
+        return Stream.of(deletionDueAt(), formerDueAt(), trimDueAt(), firstPointExpiry(), seal)
                 .flatMap(Optional::stream)
                 .min(Comparator.naturalOrder());
     }

@@ -84,6 +84,9 @@ public final class SealPlans {
         Lsn end = Window.archivedEnd(database, known);
         Optional<GroupMove> group = move.from().groupMove();
         boolean lost = group.filter(GroupMove::lost).isPresent();
+        // Nobody can drop the slots of a hidden database, and they must not keep it in a group that is being drained.
+        boolean dropsSlots =
+                database.isHidden() && !known.slots().orElse(List.of()).isEmpty();
         return new SealRequest(
                 new TimelineId(move.timelineId()),
                 base.image(),
@@ -91,7 +94,7 @@ public final class SealPlans {
                 // The archive of a lost group may end later than this actor knows.
                 new SealRequest.Cut(end, lost ? Optional.empty() : Optional.of(end), Optional.empty()),
                 beyond(database, known),
-                group.isPresent() && !lost ? SealRequest.Contents.MOVED : SealRequest.Contents.UNCHANGED,
+                group.isPresent() && !lost && !dropsSlots ? SealRequest.Contents.MOVED : SealRequest.Contents.UNCHANGED,
                 owner(database),
                 move.from().build());
     }

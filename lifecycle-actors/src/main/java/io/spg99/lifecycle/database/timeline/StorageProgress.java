@@ -206,6 +206,7 @@ public final class StorageProgress {
         Measures known = known(database);
         Instant lastUsed = database.lastUsed().orElse(database.timelineSince());
         return database.lifecycle() == Lifecycle.STOPPED
+                && !database.isHidden()
                 && database.lastError().isEmpty()
                 && actor.now().isBefore(lastUsed.plus(LAST_SNAPSHOT_LIMIT))
                 && known.archive()

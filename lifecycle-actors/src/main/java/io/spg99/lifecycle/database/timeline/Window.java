@@ -59,7 +59,7 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
         }
         spans.add(span(database.made(), database.timelineSince(), archivedEnd(database, known), known));
         Instant earliest = Collections.max(List.of(
-                now.minus(database.spec().tunables().retention().history()),
+                database.historyStart(now),
                 spans.getFirst().since(),
                 known.trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN)));
         return new Window(spans, earliest.isAfter(latest) ? latest : earliest, latest);

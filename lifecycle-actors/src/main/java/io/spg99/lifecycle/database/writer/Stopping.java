@@ -29,6 +29,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -183,6 +184,33 @@ public final class Stopping {
                         : Optional.of(cancelBoot(database, StopCause.REQUESTED));
             case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Optional.of(Step.NOTHING);
         };
+    }
+
+    /** Kills the writer or its start, also during a handoff. The caller tells the pools. */
+    public Step.Go killForDeletion(Existing database) {
+        if (database.lifecycle() != Lifecycle.BOOTING && database.lifecycle() != Lifecycle.READY) {
+            return Step.act(computes::killWriter);
+        }
+        StoppingStarted started = new StoppingStarted(database.generation(), StopCause.REQUESTED, actor.now());
+        boolean hasWriter = computes.hasWriter();
+        return new Step.Go(
+                StopCause.REQUESTED.reason(),
+                hasWriter ? List.of(started) : List.of(started, generationEnded(database, true, "deleted")),
+                state -> {
+                    boot.forget();
+                    requests.abandon();
+                    handoff.cancel();
+                    maintenance.forget();
+                    demand.clearInterrupted();
+                    cancelDeferred();
+                    List.of(Timer.RETRY, Timer.BOOT_DEADLINE, Timer.STOP_DEADLINE)
+                            .forEach(actor.timers()::cancel);
+                    if (hasWriter) {
+                        computes.killWriter();
+                    } else {
+                        onStopped();
+                    }
+                });
     }
 
     // ---- leaving the node ---------------------------------------------------------------------------------------

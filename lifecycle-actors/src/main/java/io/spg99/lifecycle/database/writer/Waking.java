@@ -93,6 +93,9 @@ public final class Waking {
     }
 
     public Step.Go onWake(Existing database) {
+        if (database.isHidden()) {
+            return Step.act(() -> dropWake(database));
+        }
         if (stopping.isLeaving()) {
             return actor.ignoreStale(Wake.INSTANCE);
         }
@@ -104,6 +107,13 @@ public final class Waking {
             case CREATING, STOPPING -> Step.act(demand::deferWake);
             case ABSENT, BOOTING, READY, DELETING, DELETED -> actor.ignoreStale(Wake.INSTANCE);
         };
+    }
+
+    private void dropWake(Existing database) {
+        demand.clearDeferredWake();
+        if (database.isAsleep()) {
+            stopping.onStopped();
+        }
     }
 
     private Step.Go startNowOrAfterBackOff(Existing database) {
@@ -120,7 +130,7 @@ public final class Waking {
 
     /** The back-off after a short-lived writer is over. */
     public Step.Go onRetryWhileStopped(Existing database) {
-        return demand.isWakeDeferred() && !stopping.isLeaving() && !waitsForRestore(database)
+        return demand.isWakeDeferred() && !stopping.isLeaving() && !database.isHidden() && !waitsForRestore(database)
                 ? boot.start(database, "retry after a writer that failed soon after its start")
                 : actor.ignoreStale(Timer.RETRY);
     }

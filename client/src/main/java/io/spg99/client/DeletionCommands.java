@@ -1,0 +1,170 @@
+package io.spg99.client;
+
+import io.spg99.settings.DatabaseSetting;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code spg99 db delete}, {@code db undelete} and {@code db list --deleted}. */
+final class DeletionCommands {
+
+    private static final String PURGE_AT = "purge_at";
+
+    private DeletionCommands() {}
+
+    static Command delete() {
+        return Watch.optional(Command.of(
+                                "db delete",
+                                "TENANT/DB",
+                                "Delete a database with its history. Its branches stay.",
+                                DeletionCommands::delete)
+                        .option("--force", "Delete it even if clients are connected.")
+                        .option("--purge", "Remove its data for good, also if it is deleted already.")
+                        .option("--if-exists", "Succeed if there is no such database.")
+                        .option("-y, --yes", "Do not ask for confirmation."))
+                .examples("acme/shop", "acme/shop --force --yes", "acme/shop --purge");
+    }
+
+    static Command undelete() {
+        return Command.of(
+                        "db undelete",
+                        "TENANT/DB",
+                        "Bring a deleted database back, with its history and logins.",
+                        DeletionCommands::undelete)
+                .option("--name NAME", "A new name for it, if another database has the old one.")
+                .option("--tenant NAME", "A new name for its deleted tenant, if that name is taken.")
+                .examples("acme/shop", "acme/shop --name old_shop");
+    }
+
+    static void list(Call call) {
+        if (call.has("--state") || call.has("--watch")) {
+            throw Failure.wrongCall("--deleted works with neither --state nor --watch");
+        }
+        String path = call.optionalArgument(0)
+                .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
+                .orElse("/v2/dbs");
+        List<Json> found = call.api().all(Api.query(path, "deleted", "true"));
+        call.output()
+                .list(
+                        found,
+                        "DATABASE=tenant/name",
+                        "DELETED=deleted_at",
+                        "KEPT UNTIL=" + PURGE_AT,
+                        "STORAGE=storage_bytes",
+                        "ID=id");
+        if (found.isEmpty()) {
+            call.caller()
+                    .say("No deleted database is kept on %s."
+                            .formatted(call.api().server().url()));
+        }
+    }
+
+    private static void undelete(Call call) {
+        Json body = Json.object();
+        call.value("--name").ifPresent(name -> body.with("name", name));
+        call.value("--tenant").ifPresent(tenant -> body.with("tenant", tenant));
+        Json back = call.api().post(call.database().path() + "/undelete", body);
+        call.caller()
+                .say("Undeleted %s/%s. The next connection wakes it."
+                        .formatted(back.get("tenant").text(), back.get("name").text()));
+        DatabaseSummary.print(call.output(), back);
+    }
+
+    private static void delete(Call call) {
+        DatabaseName name = call.database();
+        boolean purge = call.has("--purge");
+        Optional<Json> kept =
+                purge && call.api().find(name.path()).isEmpty() ? lastDeleted(call, name) : Optional.empty();
+        if (kept.isPresent()) {
+            purgeDeleted(call, name, kept.get());
+            return;
+        }
+        Json database = call.has("--if-exists")
+                ? call.api().find(name.path()).orElse(Json.NULL)
+                : call.api().get(name.path());
+        if (database.isNull()) {
+            call.caller().say("There is no database %s, so nothing was deleted.".formatted(name));
+            return;
+        }
+        requireUnprotected(database);
+        String staying = branchesThatStay(call, database);
+        call.confirm("Delete database %s on %s and all its data%s?%s"
+                .formatted(
+                        name,
+                        call.api().server().url(),
+                        purge ? ", for good" : "",
+                        staying.isEmpty() ? "" : " " + staying));
+        if (!database.get(ImportApi.FIELD).isNull()) {
+            FollowCommands.beforeDeletion(call, database);
+        }
+        // The session that has cleaned the source may still count as a client.
+        boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
+        String force = call.has("--force") || following ? "true" : "";
+        String path = Api.query(name.path(), "force", force, "purge", purge ? "true" : "");
+        // An earlier deletion may have ended since the database was read.
+        Json deleted = call.has("--if-exists")
+                ? call.api().deleteIfExists(path).orElse(database)
+                : call.api().call("DELETE", path, Json.NULL);
+        if (Watch.wanted(call)) {
+            Watch.gone(call, database);
+        }
+        if (!staying.isEmpty()) {
+            call.caller().say(staying);
+        }
+        if (!deleted.get(PURGE_AT).isNull()) {
+            call.caller()
+                    .say("'spg99 db undelete %s' brings it back until %s."
+                            .formatted(
+                                    name,
+                                    Instant.parse(deleted.get(PURGE_AT).text()).truncatedTo(ChronoUnit.SECONDS)));
+        } else if (deleted.has(PURGE_AT) && !purge) {
+            call.caller().say("This deletion is final.");
+        }
+        call.output().one(deleted);
+    }
+
+    /** Fails before anybody is asked to confirm what the server would refuse. */
+    static void requireUnprotected(Json database) {
+        if (database.get(DatabaseSetting.PROTECTED.field()).isTrue()) {
+            throw Failure.failed("%1$s/%2$s is protected: 'spg99 db set %1$s/%2$s --protected off' allows its deletion"
+                    .formatted(
+                            database.get("tenant").text(), database.get("name").text()));
+        }
+    }
+
+    private static Optional<Json> lastDeleted(Call call, DatabaseName name) {
+        String list = Api.query(name.listPath(), "deleted", "true");
+        return call.api().find(list).stream()
+                .flatMap(firstPage -> call.api().all(list).stream())
+                .filter(database -> database.get("name").text().equals(name.database())
+                        || database.get("id").text().equals(name.database()))
+                .findFirst();
+    }
+
+    /** The request names the ID, so that it cannot hit a database that has taken the name meanwhile. */
+    private static void purgeDeleted(Call call, DatabaseName name, Json database) {
+        call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
+                .formatted(
+                        name,
+                        call.api().server().url(),
+                        database.get("deleted_at").text()));
+        String path = new DatabaseName(name.tenant(), database.get("id").text()).path();
+        call.output().one(call.api().call("DELETE", Api.query(path, "purge", "true"), Json.NULL));
+    }
+
+    /** Returns a sentence, or nothing if the database has no branches. */
+    private static String branchesThatStay(Call call, Json database) {
+        // An older server has no such filter.
+        if (!database.has("parent")) {
+            return "";
+        }
+        DatabaseName name = call.database();
+        List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
+                .filter(branch -> branch.get("parent_id").equals(database.get("id")))
+                .filter(branch -> !branch.get("state").text().equals("deleting"))
+                .map(branch -> branch.get("name").text())
+                .toList();
+        return branches.isEmpty() ? "" : "Its branches stay, with their data: %s.".formatted(Cells.some(branches));
+    }
+}

@@ -1,0 +1,36 @@
+// The dialog that deletes a database.
+
+import { get, pathOf, remove } from './api.js';
+import { askByName, say } from './ui.js';
+import { t } from './words.js';
+import './words-deleting.js';
+
+/**
+ * @param {import('./types.js').Database} database
+ * @param {() => void} then
+ */
+export async function askToDelete(database, then) {
+  if (database.protected) {
+    say(t('delete_protected', database), true);
+    return;
+  }
+  const connections = database.active_connections;
+  const query = new URLSearchParams({ parent: database.name, limit: '1' });
+  const branches = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 }));
+  const hints = [
+    t(database.import ? 'delete_import_hint' : 'delete_database_hint', database),
+    database.import?.status === 'following' && (await import('./moving-in.js')).deleteWarning(database),
+    connections > 0 && t('delete_connected', { count: connections }),
+    branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
+  ];
+  askByName({
+    title: t('delete_database', database),
+    hint: hints.filter(Boolean).join(' '),
+    name: database.name,
+    work: async () => {
+      await remove(`${pathOf(database)}?force=true`);
+      say(t('deleting_database', database));
+      then();
+    },
+  });
+}

@@ -1,0 +1,259 @@
+package io.spg99.lifecycle.catalog;
+
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
+import io.spg99.lifecycle.database.DeletionPolicy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+
+/**
+ * The deleted databases whose data is kept. Their rows have no name, and so has the row of a deleted tenant that has
+ * only such databases left. The first view of a deletion hides a row. An undelete begins here, because the catalog
+ * keeps names unique and checks the plan.
+ */
+public final class DeletedRows {
+
+    private static final String NEWEST_FIRST = " ORDER BY (d.view ->> 'deleted_at')::timestamptz DESC, d.id";
+
+    /**
+     * Selects deleted databases. An empty part selects all.
+     *
+     * @param tenantId the one tenant that the caller may see
+     * @param tenant an ID, or a name, which means every tenant that has it or was deleted with it
+     * @param database a name or an ID
+     * @param search a part of {@code tenant/database}, in any case
+     */
+    public record Filter(
+            Optional<String> tenantId, Optional<String> tenant, Optional<String> database, Optional<String> search) {}
+
+    private final Sql sql;
+    private final TenantLogins logins;
+
+    DeletedRows(Sql sql, TenantLogins logins) {
+        this.sql = sql;
+        this.logins = logins;
+    }
+
+    /** @param olderMembers returns the members that cannot read a hidden database */
+    public DeletionPolicy policy(Duration period, Supplier<List<String>> olderMembers) {
+        // The second check finds a node that joined, and read the old version, between the first check and the change.
+        return new DeletionPolicy(
+                period,
+                id -> olderMembers.get().isEmpty()
+                        ? reserve(id).thenApply(done -> olderMembers.get().isEmpty())
+                        : CompletableFuture.completedStage(false));
+    }
+
+    /** The version's row is locked even if it exists, so that a purge at the same time does not take the version back. */
+    private CompletionStage<Done> reserve(String databaseId) {
+        return sql.transaction(connection -> {
+            update(
+                    connection,
+                    "INSERT INTO catalog.kept_database SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING",
+                    databaseId);
+            update(
+                    connection,
+                    "INSERT INTO catalog.migration (version) SELECT ? FROM catalog.kept_database WHERE database_id = ?"
+                            + " ON CONFLICT (version) DO UPDATE SET version = excluded.version",
+                    Migrations.KEEPS_DELETED,
+                    databaseId);
+            return Done.getInstance();
+        });
+    }
+
+    static boolean wasKept(Connection connection, String databaseId) throws SQLException {
+        return !query(connection, "SELECT FROM catalog.kept_database WHERE database_id = ?", row -> true, databaseId)
+                .isEmpty();
+    }
+
+    static void admitOlderProgramsIfNoneIsKept(Connection connection) throws SQLException {
+        query(
+                connection,
+                "SELECT FROM catalog.migration WHERE version = ? FOR UPDATE",
+                row -> true,
+                Migrations.KEEPS_DELETED);
+        update(
+                connection,
+                "DELETE FROM catalog.migration WHERE version = ? AND NOT EXISTS (SELECT FROM catalog.kept_database)",
+                Migrations.KEEPS_DELETED);
+    }
+
+    /** Locks a database's row, and returns the time of the deletion that its view has. */
+    static Optional<String> lockDeletedAt(Connection connection, String databaseId) throws SQLException {
+        return query(
+                        connection,
+                        "SELECT view ->> 'deleted_at' FROM catalog.database WHERE id = ? FOR NO KEY UPDATE",
+                        row -> Optional.ofNullable(row.getString(1)),
+                        databaseId)
+                .stream()
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    /** Does what users see of a removal. The caller has locked the tenant. */
+    static void hide(Connection connection, String databaseId, Instant now) throws SQLException {
+        String tenantId = query(
+                        connection,
+                        "UPDATE catalog.database SET name = NULL WHERE id = ? RETURNING tenant_id",
+                        row -> row.getString(1),
+                        databaseId)
+                .getFirst();
+        update(connection, "DELETE FROM catalog.api_key WHERE database_id = ?", databaseId);
+        Tenants.removeIfEmpty(connection, tenantId);
+        UsageRows.end(connection, databaseId, now);
+        OperationRows.cancelThoseOfOthers(connection, databaseId);
+    }
+
+    /** Lists the databases that can be undeleted, the last deleted first. */
+    public CompletionStage<Page<DatabaseRow>> list(Filter filter, int limit, long offset) {
+        StringBuilder where = new StringBuilder(" WHERE d.name IS NULL AND d.view ->> 'purge_at' IS NOT NULL");
+        List<Object> values = new ArrayList<>();
+        BiConsumer<String, Optional<String>> require = (condition, given) -> given.ifPresent(value -> {
+            where.append(" AND ").append(condition);
+            values.add(value);
+        });
+        require.accept("d.tenant_id = ?", filter.tenantId());
+        require.accept("? IN (d.spec ->> 'tenant', d.tenant_id)", filter.tenant());
+        require.accept("? IN (d.spec ->> 'name', d.id)", filter.database());
+        require.accept(
+                "strpos(lower(concat(d.spec ->> 'tenant', '/', d.spec ->> 'name')), lower(?)) > 0", filter.search());
+        return sql.transaction(connection -> new Page<>(
+                query(
+                        connection,
+                        DatabaseRows.SELECT + where + NEWEST_FIRST + " LIMIT " + limit + " OFFSET " + offset,
+                        DatabaseRows::row,
+                        values.toArray()),
+                query(
+                                connection,
+                                "SELECT count(*) FROM catalog.database d" + where,
+                                row -> row.getLong(1),
+                                values.toArray())
+                        .getFirst()));
+    }
+
+    /** Returns the IDs of a tenant's hidden databases. */
+    public CompletionStage<List<String>> of(String tenantId) {
+        return sql.transaction(connection -> query(
+                connection,
+                "SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NULL",
+                row -> row.getString(1),
+                tenantId));
+    }
+
+    /** Returns the hidden tenant with this name or ID whose database was deleted last. */
+    public CompletionStage<Optional<Tenant>> tenant(String nameOrId) {
+        return sql.transaction(connection -> query(
+                        connection,
+                        "SELECT t.id, d.spec ->> 'tenant', t.pg_user, t.created_at FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id"
+                                + " WHERE t.name IS NULL AND d.name IS NULL AND ? IN (d.spec ->> 'tenant', t.id)"
+                                + NEWEST_FIRST + " LIMIT 1",
+                        row -> new Tenant(
+                                row.getString(1),
+                                row.getString(2),
+                                row.getString(3),
+                                true,
+                                row.getTimestamp(4).toInstant()),
+                        nameOrId)
+                .stream()
+                .findFirst());
+    }
+
+    /**
+     * Lists a hidden database again, and its tenant if that is hidden too. The database's actor must be told next; until
+     * its view shows that, the {@link Reconciler} does so too. Fails with {@link CatalogConflict} or {@link CatalogLimit}.
+     *
+     * @param deleted the row as the caller has seen it when it checked its rights
+     * @param names has the names that the database and its tenant get
+     */
+    public CompletionStage<Done> undelete(DatabaseRow deleted, DatabaseSpec names) {
+        return sql.<Done>transaction(connection -> {
+                    if (!SiblingRows.MAINTENANCE.contains(names.name())) {
+                        Plan.checkRoom(connection, "database");
+                    }
+                    if (deleted.deleting()) {
+                        Plan.checkRoom(connection, "tenant");
+                    }
+                    Tenants.lock(connection, names.tenantId());
+                    requireUnchanged(connection, deleted);
+                    if (deleted.deleting()) {
+                        undeleteTenant(connection, names);
+                    }
+                    name(connection, names);
+                    UsageRows.resume(connection, names);
+                    // The actor's journal keeps the events of the deletion, so older programs can never read it again.
+                    Migrations.record(connection, Migrations.FORMAT_7);
+                    return Done.getInstance();
+                })
+                .whenComplete((done, failure) -> logins.written(failure));
+    }
+
+    private static void requireUnchanged(Connection connection, DatabaseRow seen) throws SQLException {
+        boolean same = query(
+                        connection,
+                        DatabaseRows.SELECT + "WHERE d.id = ? AND d.view ->> 'purge_at' IS NOT NULL FOR UPDATE OF d",
+                        DatabaseRows::row,
+                        seen.spec().databaseId())
+                .stream()
+                .anyMatch(now -> now.hidden()
+                        && now.deleting() == seen.deleting()
+                        && now.spec().tenant().equals(seen.spec().tenant())
+                        && now.deletedAt().equals(seen.deletedAt()));
+        if (!same) {
+            throw new CatalogConflict("another request has just changed the database or its tenant: try again");
+        }
+    }
+
+    private static void undeleteTenant(Connection connection, DatabaseSpec names) throws SQLException {
+        try {
+            if (query(
+                            connection,
+                            "UPDATE catalog.tenant SET name = ?, deleting = false WHERE id = ? AND name IS NULL RETURNING id",
+                            row -> true,
+                            names.tenant(),
+                            names.tenantId())
+                    .isEmpty()) {
+                throw new CatalogConflict("the tenant is still being deleted: try again when it is gone");
+            }
+        } catch (SQLException e) {
+            if (Sql.isDuplicate(e)) {
+                throw new CatalogConflict("the database's tenant was deleted, and another tenant has the name \""
+                        + names.tenant() + "\" now: give the deleted one a free name in field \"tenant\"");
+            }
+            throw e;
+        }
+        update(
+                connection,
+                "UPDATE catalog.database SET spec = jsonb_set(spec, '{tenant}', to_jsonb(?::text)) WHERE tenant_id = ?",
+                names.tenant(),
+                names.tenantId());
+    }
+
+    private static void name(Connection connection, DatabaseSpec names) throws SQLException {
+        try {
+            update(
+                    connection,
+                    "UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text)) WHERE id = ?",
+                    names.name(),
+                    names.name(),
+                    names.databaseId());
+        } catch (SQLException e) {
+            if (Sql.isDuplicate(e)) {
+                throw new CatalogConflict("another database has the name \"" + names.name()
+                        + "\" now: give the deleted one a free name in field \"name\"");
+            }
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,225 @@
+package io.spg99.lifecycle.database.provisioning;
+
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.DeletionPolicy;
+import io.spg99.lifecycle.database.InternalMessage.DeleteInspected;
+import io.spg99.lifecycle.database.InternalMessage.DeletionReserved;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseHidden;
+import io.spg99.lifecycle.database.event.DatabaseEvent.DatabaseUndeleted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.TunablesChanged;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.database.slot.SlotsChild;
+import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Stopping;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Protection;
+import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.model.Tunables;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Decides whether a database may be deleted, and whether it is hidden or purged. A hidden database sleeps until it is
+ * undeleted, or until its period is over. {@link Removal} does the purge.
+ */
+public final class Deletions {
+
+    public static final String BEING_DELETED = "the database is being deleted";
+
+    private final DatabaseContext actor;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final SlotsChild slots;
+    private final DatabaseStatus status;
+    private final Stopping stopping;
+    private final Removal removal;
+
+    public Deletions(
+            DatabaseContext actor,
+            PoolsChild pools,
+            ClientDemand demand,
+            SlotsChild slots,
+            DatabaseStatus status,
+            Stopping stopping,
+            Removal removal) {
+        this.actor = actor;
+        this.pools = pools;
+        this.demand = demand;
+        this.slots = slots;
+        this.status = status;
+        this.stopping = stopping;
+        this.removal = removal;
+    }
+
+    /** Deletes a running database only if it has no connections, or if the caller forces it. */
+    public Step.Go onDelete(Existing database, Database.Delete request) {
+        return answerIfDecided(database, request.purge(), request.replyTo())
+                .orElseGet(() -> request.force() || database.lifecycle() != Lifecycle.READY
+                        ? delete(database, request.purge(), Optional.of(request.replyTo()))
+                        : Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(request, activity))));
+    }
+
+    public Step.Go onInspected(Existing database, DeleteInspected inspected) {
+        Database.Delete request = inspected.request();
+        return answerIfDecided(database, request.purge(), request.replyTo())
+                .or(() ->
+                        refusalForClients(database, inspected).map(refusal -> actor.reply(request.replyTo(), refusal)))
+                .orElseGet(() -> delete(database, request.purge(), Optional.of(request.replyTo())));
+    }
+
+    /** Every step of a request asks this again, because other requests can come between the steps. */
+    private Optional<Step.Go> answerIfDecided(Existing database, boolean purge, ActorRef<DatabaseReply> replyTo) {
+        DatabaseSpec spec = database.spec();
+        if (database.lifecycle() == Lifecycle.DELETING || (database.isHidden() && !purge)) {
+            return Optional.of(actor.reply(replyTo, status.accepted(database)));
+        }
+        return Protection.isOn(spec.tunables().more())
+                ? Optional.of(actor.reply(
+                        replyTo, new DatabaseReply.Conflict(Protection.refusal(spec.tenant(), spec.name(), "deleted"))))
+                : Optional.empty();
+    }
+
+    private Optional<DatabaseReply> refusalForClients(Existing database, DeleteInspected inspected) {
+        if (database.lifecycle() != Lifecycle.READY) {
+            return Optional.empty();
+        }
+        if (inspected.activity().isEmpty()) {
+            return Optional.of(
+                    new DatabaseReply.Unavailable("cannot check for active connections at the moment: try again"));
+        }
+        int connections = inspected.activity().get().connections() + demand.readSessions();
+        return connections > 0
+                ? Optional.of(new DatabaseReply.Conflict("the database has " + connections
+                        + " active connections: close them, or delete with force=true"))
+                : Optional.empty();
+    }
+
+    /** Deletes a database that has expired, or purges one whose period is over. */
+    public Step.Go onDue(Existing database) {
+        return database.isHidden()
+                ? removal.begin("it can no longer be undeleted")
+                : delete(database, false, Optional.empty());
+    }
+
+    /** @param replyTo empty if the database has expired */
+    private Step.Go delete(Existing database, boolean purge, Optional<ActorRef<DatabaseReply>> replyTo) {
+        boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
+                && database.timelines().replacedAt().isEmpty();
+        if (purge
+                || neverUsable
+                || !policy().periodOf(database.spec().tunables()).isPositive()) {
+            return answered(removal.begin(reason(replyTo)), replyTo);
+        }
+        return Step.act(() -> actor.context()
+                .pipeToSelf(
+                        Outcome.attempt(() -> policy().reserve().apply(actor.id())),
+                        (keeps, failure) -> new DeletionReserved(replyTo, Outcome.of(keeps, failure))));
+    }
+
+    public Step.Go onReserved(Existing database, DeletionReserved reserved) {
+        Optional<ActorRef<DatabaseReply>> replyTo = reserved.replyTo();
+        if (replyTo.isEmpty() && !hasExpired(database)) {
+            return actor.ignoreStale(reserved);
+        }
+        return replyTo.flatMap(caller -> answerIfDecided(database, false, caller))
+                .orElseGet(() -> switch (reserved.keeps()) {
+                    case Outcome.Ok<Boolean> keeps ->
+                        answered(
+                                keeps.value() ? hide(database, reason(replyTo)) : removal.begin(reason(replyTo)),
+                                replyTo);
+                    case Outcome.Failed<Boolean> failed ->
+                        Step.act(() -> replyTo.ifPresentOrElse(
+                                caller -> actor.answer(
+                                        caller,
+                                        new DatabaseReply.Unavailable(
+                                                "the catalog is unavailable, so nothing was deleted: try again")),
+                                () -> actor.log()
+                                        .warn(
+                                                "cannot delete an expired database, will retry: reason={}",
+                                                failed.reason())));
+                });
+    }
+
+    private boolean hasExpired(Existing database) {
+        return database.lifecycle() != Lifecycle.DELETING
+                && !database.isHidden()
+                && new HistoryPlan(database, database.measures())
+                        .deletionDueAt()
+                        .filter(due -> !due.isAfter(actor.now()))
+                        .isPresent();
+    }
+
+    private Step.Go hide(Existing database, String reason) {
+        Instant now = actor.now().truncatedTo(ChronoUnit.MILLIS);
+        Step.Go stop = stopping.killForDeletion(database);
+        List<DatabaseEvent> events = new ArrayList<>(stop.events());
+        events.add(new DatabaseHidden(now.plus(policy().periodOf(database.spec().tunables())), now));
+        return new Step.Go(reason, events, state -> {
+            demand.clearDeferredWake();
+            pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));
+            pools.refuseDuringDeletion();
+            slots.stop();
+            stop.then().accept(state);
+        });
+    }
+
+    /** A Gateway can still have a hidden database in its cache. The end of a move or of a pause admits clients again. */
+    public void onLease(Existing database, LeaseCommand command) {
+        pools.spawnIfAbsent(database);
+        pools.refuseDuringDeletion();
+        pools.tell(new PoolsCommand.FromGateway(command));
+    }
+
+    public Step.Go onUndelete(Existing database, Database.Undelete request) {
+        if (database.lifecycle() == Lifecycle.DELETING) {
+            return actor.reply(
+                    request.replyTo(),
+                    new DatabaseReply.Conflict("the database was purged, so it cannot be undeleted"));
+        }
+        if (!database.isHidden()) {
+            return actor.reply(request.replyTo(), status.accepted(database));
+        }
+        if (!database.deletedAt().equals(Optional.of(request.deletedAt()))) {
+            return actor.reply(request.replyTo(), new DatabaseReply.Conflict("the database was deleted again"));
+        }
+        Instant now = actor.now();
+        Tunables settings = database.spec().tunables();
+        List<DatabaseEvent> events =
+                new ArrayList<>(List.of(new DatabaseUndeleted(request.name(), request.tenant(), now)));
+        if (settings.retention().expiresAt().filter(time -> !time.isAfter(now)).isPresent()) {
+            // The database would otherwise be deleted again at once.
+            events.add(new TunablesChanged(
+                    settings.with(new Retention(settings.retention().history(), Optional.empty())), now));
+        }
+        return status.acceptAfter(
+                new Step.Go("undeleted", events, state -> pools.tell(PoolsCommand.Admit.INSTANCE)), request.replyTo());
+    }
+
+    private Step.Go answered(Step.Go step, Optional<ActorRef<DatabaseReply>> replyTo) {
+        return replyTo.map(caller -> status.acceptAfter(step, caller)).orElse(step);
+    }
+
+    private static String reason(Optional<ActorRef<DatabaseReply>> replyTo) {
+        return replyTo.isPresent() ? "deletion requested" : "the database has expired";
+    }
+
+    private DeletionPolicy policy() {
+        return actor.services().historyServices().deletions();
+    }
+}

@@ -1,0 +1,232 @@
+package io.spg99.lifecycle.database;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.Measures;
+import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.timeline.HistoryPlan;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.StoredSettings;
+import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Deletions that keep the data, their undoing, and the setting {@code protected}. */
+class DeletionsTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final Duration PERIOD = Duration.ofDays(7);
+
+    private final AtomicReference<CompletionStage<Boolean>> reservation =
+            new AtomicReference<>(CompletableFuture.completedStage(true));
+    private final World world =
+            new World(KIT, HistoryServices.none().with(new DeletionPolicy(PERIOD, id -> reservation.get())));
+
+    @BeforeEach
+    void create() {
+        world.create();
+    }
+
+    @AfterEach
+    void close() {
+        world.close();
+    }
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private void delete(boolean purge) {
+        world.database.tell(new Database.Delete(true, purge, world.replies.getRef()));
+    }
+
+    private DatabaseView change(Tunables settings) {
+        world.database.tell(new Database.Change(settings, Optional.empty(), world.replies.getRef()));
+        return world.accepted();
+    }
+
+    private Tunables expiringIn(Duration time) {
+        return Samples.TUNABLES.with(new Retention(
+                Duration.ofDays(1), Optional.of(world.clock.instant().plus(time))));
+    }
+
+    private DatabaseView awaitHidden() {
+        return await().until(
+                        () -> world.catalog.views.stream()
+                                .filter(view -> view.history().deletedAt().isPresent())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private void undelete(DatabaseView hidden) {
+        world.database.tell(new Database.Undelete(
+                "shop", "acme", hidden.history().deletedAt().orElseThrow(), world.replies.getRef()));
+    }
+
+    private String refusal() {
+        return world.replies.expectMessageClass(DatabaseReply.Conflict.class).message();
+    }
+
+    private List<String> feed() {
+        return world.catalog.changes.stream()
+                .map(change -> change.from() + ">" + change.to())
+                .toList();
+    }
+
+    /** The scheduler's time stands still, because a jump would also end the journal's wait for a write. */
+    private void letPass(Duration time) {
+        world.clock.advance(time);
+        world.deliver(new InternalMessage.Elapsed(Timer.EXPIRY));
+    }
+
+    @Test
+    void givenAWriter_whenDeleted_thenItIsKilledBeforeTheDatabaseIsHiddenAndNothingWakesIt() {
+        world.wake(2);
+        delete(false);
+
+        DatabaseView answer = world.accepted();
+        assertEquals("deleting", answer.state());
+        assertEquals(Optional.empty(), answer.history().deletedAt());
+        assertEquals(
+                PERIOD.toHours(),
+                Duration.between(
+                                world.clock.instant().minusSeconds(1),
+                                answer.history().purgeAt().orElseThrow())
+                        .toHours());
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        awaitHidden();
+        await().until(() -> feed().contains("deleting>deleted"));
+        assertEquals(List.of("ready>deleting", "deleting>deleted"), feed().subList(feed().size() - 2, feed().size()));
+
+        world.deliver(InternalMessage.Wake.INSTANCE);
+        world.database.tell(new Database.Start(true, world.replies.getRef()));
+        assertEquals("the database is being deleted", refusal());
+        assertEquals(1, world.started.size());
+        assertEquals(0, world.store.deleted.get());
+    }
+
+    @Test
+    void
+            givenAHiddenDatabase_whenItsActorRestartsAndItIsUndeleted_thenItHasItsNewNamesAndALateRequestUndoesNoLaterDeletion() {
+        delete(false);
+        world.accepted();
+        DatabaseView first = awaitHidden();
+        world.restart();
+
+        undelete(first);
+        DatabaseView back = world.accepted();
+        assertEquals(List.of("stopped", "shop", "acme"), List.of(back.state(), back.name(), back.tenant()));
+        assertEquals(Optional.empty(), back.history().purgeAt());
+
+        letPass(Duration.ofSeconds(1));
+        delete(false);
+        world.accepted();
+        undelete(first);
+        assertEquals("the database was deleted again", refusal());
+    }
+
+    @Test
+    void givenAHiddenDatabase_whenItsPeriodIsOver_thenItIsPurgedWithoutAFurtherEventInTheFeed() {
+        delete(false);
+        world.accepted();
+        DatabaseView hidden = awaitHidden();
+        await().until(() -> feed().contains("deleting>deleted"));
+        assertEquals(hidden.history().purgeAt(), hidden.history().historyDueAt());
+
+        letPass(PERIOD);
+
+        world.expectWritten(DatabaseEvent.DeletionStarted.class);
+        undelete(hidden);
+        assertTrue(refusal().contains("purged"));
+        assertEquals(List.of("stopped>deleting", "deleting>deleted"), feed().subList(2, feed().size()));
+    }
+
+    @Test
+    void givenAnOlderMember_thenADeletionIsFinalAndWritesNoNewKindOfEvent() {
+        reservation.set(CompletableFuture.completedStage(false));
+        delete(false);
+
+        assertEquals(Optional.empty(), world.accepted().history().purgeAt());
+        world.expectWritten(DatabaseEvent.DeletionStarted.class);
+        assertFalse(world.written().stream().anyMatch(DatabaseEvent.DatabaseHidden.class::isInstance));
+    }
+
+    @Test
+    void givenThatTheCatalogFails_thenNothingIsDeleted() {
+        reservation.set(CompletableFuture.failedStage(new IllegalStateException("no catalog")));
+        delete(false);
+
+        world.replies.expectMessageClass(DatabaseReply.Unavailable.class);
+        world.expectWritten(DatabaseEvent.TimelineCreated.class);
+    }
+
+    @Test
+    void givenAnExpiry_whenItPasses_thenTheDatabaseIsKeptForAnHourAndComesBackWithoutIt() {
+        change(expiringIn(Duration.ofMinutes(1)));
+        letPass(Duration.ofMinutes(1));
+
+        DatabaseView hidden = awaitHidden();
+        assertEquals(
+                hidden.history().deletedAt().map(at -> at.plus(Duration.ofHours(1))),
+                hidden.history().purgeAt());
+        undelete(hidden);
+        assertEquals(Optional.empty(), world.accepted().history().expiresAt());
+    }
+
+    @Test
+    void givenAProtectedDatabase_thenNoDeletionPurgeExpiryOrResetTouchesIt() {
+        DatabaseView guarded =
+                change(StoredSettings.with(expiringIn(Duration.ofMinutes(1)), DatabaseSetting.PROTECTED, "true"));
+        assertEquals(Optional.empty(), guarded.history().historyDueAt());
+        letPass(Duration.ofHours(1));
+
+        for (boolean purge : List.of(false, true)) {
+            delete(purge);
+            assertTrue(refusal().contains("is protected"));
+        }
+        Source other = new Source(
+                "other", "other", Samples.SOURCE.base(), Samples.SOURCE.limit(), Optional.empty(), Optional.empty());
+        world.database.tell(new Database.Restore(new Copy(other, false), world.replies.getRef()));
+        assertTrue(refusal().contains("cannot be reset"));
+        world.expectWritten(DatabaseEvent.TunablesChanged.class);
+    }
+
+    @Test
+    void givenADeletionThatOutlastsTheRetention_thenTheHistoryStaysForOneMoreRetentionPeriod() {
+        Duration day = Duration.ofDays(1);
+        Instant deleted = Samples.AT.plus(day.multipliedBy(2));
+        Instant undone = deleted.plus(day.multipliedBy(3));
+        Existing hidden = (Existing) DatabaseState.transition(
+                LifecycleTest.in(Lifecycle.STOPPED), new DatabaseEvent.DatabaseHidden(deleted.plus(PERIOD), deleted));
+        Existing back =
+                (Existing) DatabaseState.transition(hidden, new DatabaseEvent.DatabaseUndeleted("app", "demo", undone));
+
+        assertEquals(Optional.empty(), new HistoryPlan(hidden, Measures.NONE).trimDueAt());
+        assertEquals(Optional.of(undone.plus(day)), new HistoryPlan(back, Measures.NONE).trimDueAt());
+        assertEquals(deleted.minus(day), back.historyStart(undone.plusSeconds(60)));
+        assertEquals(undone, back.historyStart(undone.plus(day)));
+    }
+}

@@ -52,7 +52,7 @@ class AuditIT {
                 "runSql " + name + " failed: 42601 commands=CREATE TABLE, CREATE USER, other",
                 "runSql " + name + " failed: 22P02 commands=INSERT",
                 "importCsv " + name + " ok table=t",
-                "deleteDatabase " + name + " ok force=true purge=true")) {
+                "deleteDatabase " + name + " ok force=true; purge=true")) {
             assertTrue(table.contains(line), () -> line + " is not in\n" + table);
         }
     }

@@ -243,14 +243,11 @@ class RecoveryIT {
     void givenMistakesAndDamage_whenRecovered_thenEachIsRefusedOrReported() throws Exception {
         Path copy = directory.resolve("copy");
         String timeline;
+        String replayable;
         try (DevProcess dev = DevProcess.start(data);
                 Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password())) {
-            timeline = create(dev, DATABASES, "{\"name\":\"damaged\"}")
-                    .path("timeline_id")
-                    .asText();
-            sql(dev, "damaged", "CREATE TABLE t AS SELECT generate_series(1, 1000)");
-            dev.api().stop("demo", "damaged");
-            dev.api().awaitSnapshot("demo", "damaged", Limits.HANG);
+            replayable = createWithSnapshot(dev, "replayable");
+            timeline = createWithSnapshot(dev, "damaged");
             ledger.createTable();
             ledger.start(1);
             recovery.backUpKeys();
@@ -267,12 +264,16 @@ class RecoveryIT {
         Exit.assertRefused(recovery.startRecover("--yes"), "still has a Safekeeper's WAL");
         Path old = Files.move(data.resolve("safekeepers"), directory.resolve("old"));
         FileTree.delete(data.resolve("objects/timelines").resolve(timeline).resolve("layers"));
+        // Without this marker, the database would come back from its base image, as the other one does.
+        Files.createFile(data.resolve("objects/timelines").resolve(timeline).resolve("trimmed"));
+        FileTree.delete(data.resolve("objects/timelines").resolve(replayable).resolve("layers"));
         List<Path> before = objects();
 
         Exit check = Exit.of(recovery.startRecover("--check", "--replay"));
 
         assertEquals(1, check.code(), check.output());
         assertTrue(check.output().matches("(?s).*demo/damaged [- ]+FAILED.*"), check.output());
+        assertTrue(check.output().matches("(?s).*demo/replayable [^\n]* DAMAGED: [^\n]*/layers/.*"), check.output());
         assertEquals(before, objects());
 
         String[] timelines = data.resolve("objects/timelines").toFile().list();
@@ -293,6 +294,16 @@ class RecoveryIT {
         FileTree.delete(data.resolve("safekeepers/sk2"));
         try (DevProcess dev = DevProcess.start(data)) {
             assertEquals("64", sql(dev, "app", "SELECT count(*) FROM account"));
+            assertEquals("500500", sql(dev, "replayable", "SELECT sum(x) FROM t"));
         }
+    }
+
+    /** Returns the ID of the database's timeline. */
+    private static String createWithSnapshot(DevProcess dev, String name) throws SQLException {
+        JsonNode database = create(dev, DATABASES, "{\"name\":\"%s\"}".formatted(name));
+        sql(dev, name, "CREATE TABLE t AS SELECT generate_series(1, 1000) AS x");
+        dev.api().stop("demo", name);
+        dev.api().awaitSnapshot("demo", name, Limits.HANG);
+        return database.path("timeline_id").asText();
     }
 }

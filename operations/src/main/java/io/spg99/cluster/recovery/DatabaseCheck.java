@@ -12,6 +12,7 @@ import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.retention.ArchiveEnd;
+import io.spg99.storage.retention.Fallback;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Manifest;
@@ -25,13 +26,16 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,7 +112,36 @@ final class DatabaseCheck {
 
     /** Only a check with a replay reads all layers and all WAL. Any other one finds the objects that are missing. */
     List<Damage> verify(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
-        return new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING).verify();
+        List<Damage> damage = new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING).verify();
+        Set<String> replaced =
+                damage.isEmpty() ? Set.of() : replacedByWal(timelines.getFirst().base());
+        if (replaced.isEmpty()) {
+            return damage;
+        }
+        // A restore point or a former timeline may share such an object.
+        List<StoredTimeline> others = timelines.subList(1, timelines.size());
+        Set<String> shared = new Verifier(bucket, owner, others, false, Duration.ZERO)
+                .verify().stream().map(Damage::object).collect(Collectors.toSet());
+        return damage.stream()
+                .map(one -> replaced.contains(one.object()) && !shared.contains(one.object())
+                        ? Damage.of(
+                                one.object(),
+                                one.kind(),
+                                one.problem() + ", so the WAL is replayed from an earlier snapshot",
+                                Damage.Effect.NONE)
+                        : one)
+                .sorted(Comparator.comparing(Damage::effect))
+                .toList();
+    }
+
+    /** Returns the keys of the missing objects that a seal does without. */
+    private Set<String> replacedByWal(TimelineBase timeline) throws IOException {
+        Optional<Manifest> newest = new SnapshotStore(bucket, timeline.timeline()).newest();
+        return newest.isEmpty()
+                ? Set.of()
+                : Fallback.from(bucket, timeline, newest.get())
+                        .map(Fallback::missing)
+                        .orElse(Set.of());
     }
 
     private Assessment checkTimeline(TimelineOwner owner, Base base, Lsn inJournal) throws IOException {
@@ -141,7 +174,12 @@ final class DatabaseCheck {
 
     /** Checks the snapshot that a seal at {@code end} starts from, and returns where its replay begins. */
     private Lsn requireStart(SnapshotStore snapshots, TimelineBase timeline, Lsn end) throws IOException {
-        Optional<Manifest> start = snapshots.newestUpTo(end);
+        Optional<Manifest> newest = snapshots.newestUpTo(end);
+        Optional<Manifest> start = newest.isEmpty()
+                ? newest
+                : Fallback.from(bucket, timeline, newest.get())
+                        .map(Fallback::start)
+                        .orElse(newest);
         if (start.isEmpty()) {
             if (!new Pins(bucket).beginsOnImage(timeline.timeline())) {
                 throw new FileNotFoundException("it has no readable snapshot whose WAL is in the bucket");

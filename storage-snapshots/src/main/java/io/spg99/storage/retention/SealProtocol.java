@@ -24,10 +24,12 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.random.RandomGenerator;
@@ -73,6 +75,9 @@ public final class SealProtocol {
     private final Pins pins;
     private final WalArchive archive;
     private final SealAttempt marker;
+
+    /** The names of the source's manifests that lack an object, and that an earlier start replaces. */
+    private final Set<String> incomplete = ConcurrentHashMap.newKeySet();
 
     /** This attempt has put the origin. */
     private boolean won;
@@ -187,6 +192,7 @@ public final class SealProtocol {
     /** Returns the newest readable manifest that has nothing after the cut. */
     private Optional<Manifest> choose(List<String> names, Optional<Lsn> limit) throws IOException {
         List<String> candidates = new ArrayList<>(names);
+        candidates.removeAll(incomplete);
         limit.ifPresent(
                 lsn -> candidates.removeIf(name -> SnapshotStore.endOf(name).isAfter(lsn)));
         Optional<Instant> time = request.cut().time();
@@ -218,8 +224,8 @@ public final class SealProtocol {
     private Optional<Origin> replayPinned(Replay replay, Optional<Manifest> start, WalArchive.End wal)
             throws IOException {
         long attempt = random.nextLong();
-        Future<Pins.Outcome> pin = start(() ->
-                start.isPresent() ? pins.pin(child, start.get(), attempt) : pins.pinImage(child, source, attempt));
+        Future<Pins.Outcome> pin = start(
+                () -> start.isPresent() ? pinIfUsable(start.get(), attempt) : pins.pinImage(child, source, attempt));
         // The base image is only right for some sources, and the pin finds out for which.
         if ((start.isEmpty() || pin.isDone()) && !holds(pin)) {
             return Optional.empty();
@@ -240,6 +246,23 @@ public final class SealProtocol {
             deleteLayers(made);
         }
         return holds(pin) ? Optional.of(made) : Optional.empty();
+    }
+
+    /** If nothing can replace a snapshot that lacks a layer, the new timeline at least gets its other blocks. */
+    private Pins.Outcome pinIfUsable(Manifest start, long attempt) throws IOException {
+        Future<Optional<Fallback>> search = start(() -> Fallback.from(objects, source, start));
+        Pins.Outcome outcome = pins.pin(child, start, attempt);
+        Optional<Fallback> fallback = outcome == Pins.Outcome.PINNED ? Blocking.await(search) : Optional.empty();
+        if (fallback.isEmpty()) {
+            return outcome;
+        }
+        LOG.warn(
+                "a seal goes back to an earlier snapshot, because an object is missing: timeline={} object={}",
+                child,
+                Collections.min(fallback.get().missing()));
+        incomplete.addAll(fallback.get().skipped());
+        pins.unpin(child, source.timeline(), attempt);
+        return Pins.Outcome.GONE;
     }
 
     private static boolean holds(Future<Pins.Outcome> pin) throws IOException {

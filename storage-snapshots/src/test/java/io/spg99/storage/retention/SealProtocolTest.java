@@ -29,12 +29,15 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What happens during a replay is what a seal must cope with, so each replay here makes something happen. */
 class SealProtocolTest {
@@ -268,5 +271,55 @@ class SealProtocolTest {
                             throw failure;
                         })));
         assertEquals(List.of(), objects.list(Pins.pins(SOURCE.timeline())));
+    }
+
+    /** Publishes a snapshot of the source at the start of a segment, with a layer of its own. Returns that layer's key. */
+    private String snapshotOfSource(int segment) throws IOException {
+        SnapshotStore store = new SnapshotStore(objects, SOURCE.timeline());
+        objects.putIfAbsent(segmentKey(segment - 1), new byte[0]);
+        objects.putIfAbsent(store.layers() + layerName(segment), new byte[1000]);
+        Lsn end = new Lsn((long) segment * SEGMENT);
+        List<Layer> layers = List.of(new Layer(layerName(segment), 1, 1000));
+        store.publish(
+                new Manifest(SOURCE.timeline(), 1, SEGMENT, "image", 1, end, end, 1, layers, List.of(), List.of()));
+        return store.layers() + layerName(segment);
+    }
+
+    private String segmentKey(int segment) {
+        return new WalArchive(objects, SOURCE.timeline(), SEGMENT).key(SOURCE.history(), segment);
+    }
+
+    /** Seals the source, and returns the segment at which the replay has begun: 0 for the base image. */
+    private long segmentOfStart() throws IOException {
+        List<Long> starts = new ArrayList<>();
+        seal((start, wal) -> {
+            assertEquals(new Lsn(4L * SEGMENT), wal.end());
+            starts.add(start.map(manifest -> manifest.end().segment(SEGMENT)).orElse(0L));
+            return replayed(7);
+        });
+        assertOnlyTheWinnerIsLeft();
+        return starts.getLast();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 4", "1, 3", "2, 2", "3, 0"})
+    void givenSnapshotsThatLackALayer_whenSealed_thenTheNewestCompleteOneIsReplayedToTheEnd(int lacking, long start)
+            throws Exception {
+        List<String> layers = List.of(snapshotOfSource(2), snapshotOfSource(3), snapshotOfSource(4));
+        for (String layer : layers.reversed().subList(0, lacking)) {
+            objects.delete(layer);
+        }
+
+        assertEquals(start, segmentOfStart());
+    }
+
+    @Test
+    void givenAMissingLayerAndAGapInTheEarlierWal_whenSealed_thenTheNewestSnapshotIsStillUsed() throws Exception {
+        snapshotOfSource(2);
+        snapshotOfSource(3);
+        objects.delete(snapshotOfSource(4));
+        objects.delete(segmentKey(3));
+
+        assertEquals(4, segmentOfStart());
     }
 }

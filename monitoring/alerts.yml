@@ -60,6 +60,14 @@ groups:
           summary: The cluster may not survive the loss of a zone
           description: One zone has most of a Safekeeper group or half of the control nodes, or a node has no zone.
           runbook_url: operations/alerts.md#spg99zonenotredundant
+      - alert: Spg99BackupCopyOld
+        expr: max by (job) (spg99_health_problems{kind="backup_copy"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The copy of the bucket is too old
+          description: The passes of 'spg99 backup copy' have stopped, or their checks fail.
+          runbook_url: operations/alerts.md#spg99backupcopyold
 
   - name: spg99-nodes
     rules:

@@ -13,7 +13,7 @@ final class Help {
             List.of("config", "Check the settings file of a node: 'config check FILE'."),
             List.of("postgres", "Add a PostgreSQL build, such as one with pgvector: 'postgres add|list'."),
             List.of("doctor", "Check this machine, its peers and the bucket, and say what to change."),
-            List.of("backup", "Save the keys that are needed beside the bucket: 'backup keys FILE'."),
+            List.of("backup", "Save the platform's keys, or copy its bucket: 'backup keys', 'backup copy'."),
             List.of("recover", "Rebuild a platform from its bucket and keys, or check that it works."),
             List.of("bench", "Run a benchmark."),
             List.of("verify", "Check the rules of WAL and history in a simulation."));

@@ -62,6 +62,12 @@ final class ServerCommands {
             List<Json> roles = new ArrayList<>();
             health.get("roles").fields().forEach((role, state) -> roles.add(state.with("role", role)));
             call.output().list(roles, "ROLE=role", "LIVE=live", "READY=ready", "DETAIL=detail");
+            if (health.has("backup_copy_age_seconds")) {
+                long minutes = (long) health.get("backup_copy_age_seconds").number() / 60;
+                call.output()
+                        .raw("%nThe last good copy of the bucket is %d h %d min old.%n"
+                                .formatted(minutes / 60, minutes % 60));
+            }
             health.get("problems").items().forEach(problem -> call.output().raw(describe(problem)));
         } else {
             call.output().one(health.with("url", call.api().server().url()));

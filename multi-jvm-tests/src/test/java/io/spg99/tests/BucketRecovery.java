@@ -34,8 +34,13 @@ public record BucketRecovery(Path data, Map<String, String> environment) {
 
     private Process start(List<String> command, String... options) throws IOException {
         List<String> words = new ArrayList<>(command);
-        words.addAll(List.of(
-                "--data", data.toString(), "--passphrase-file", passphrase().toString()));
+        words.addAll(List.of("--passphrase-file", passphrase().toString()));
+        return startOnData(words, options);
+    }
+
+    private Process startOnData(List<String> command, String... options) throws IOException {
+        List<String> words = new ArrayList<>(command);
+        words.addAll(List.of("--data", data.toString()));
         words.addAll(List.of(options));
         return JavaProcess.start(List.of(), environment, List.of("-Xmx1g", "-XX:TieredStopAtLevel=1"), words);
     }
@@ -49,12 +54,16 @@ public record BucketRecovery(Path data, Map<String, String> environment) {
         return start(List.of("recover", "--keys", keys().toString()), options);
     }
 
+    Process startCopy(Path target, String... options) throws IOException {
+        return startOnData(List.of("backup", "copy", "--to", target.toString()), options);
+    }
+
     /** Returns the report. */
     String recover(String... options) throws IOException, InterruptedException {
         return succeed(startRecover(options));
     }
 
-    private static String succeed(Process process) throws IOException, InterruptedException {
+    static String succeed(Process process) throws IOException, InterruptedException {
         Exit exit = Exit.of(process);
         assertEquals(0, exit.code(), exit.output());
         return exit.output();

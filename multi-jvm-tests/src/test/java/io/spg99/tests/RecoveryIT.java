@@ -13,6 +13,7 @@ import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LiveTree;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -39,6 +41,9 @@ class RecoveryIT {
     private static final String DATABASES = "/v2/tenants/demo/dbs";
 
     private static final Duration MOST_LOST = Duration.ofSeconds(15);
+
+    /** Snapshots and their layers are replaced while a pass copies them. */
+    private static final String EAGER_COLLECTION = "spg99.pageserver.retention = 3s";
 
     private Path directory;
     private Path data;
@@ -91,6 +96,8 @@ class RecoveryIT {
 
     @Test
     void givenOnlyTheBucketAndTheKeys_whenRecovered_thenEverythingIsThereButTheLastSeconds() throws Exception {
+        Path copy = directory.resolve("second");
+        long copied;
         Ledger ledger;
         long safe;
         Instant beforeDelete;
@@ -98,7 +105,8 @@ class RecoveryIT {
         JsonNode branch;
         String authority;
         String password;
-        try (DevProcess dev = DevProcess.start(data)) {
+        Path settings = Files.writeString(directory.resolve("dev.conf"), EAGER_COLLECTION);
+        try (DevProcess dev = DevProcess.start(data, "--config", settings.toString())) {
             password = dev.password();
             authority = Files.readString(Path.of(dev.get("gateway_ca")));
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
@@ -125,6 +133,7 @@ class RecoveryIT {
             ledger = new Ledger(dev.jdbcUrl(), dev.user(), password).thinking(Duration.ofMillis(25));
             ledger.createTable();
             ledger.start(2);
+            copied = copyUnderLoad(dev, copy, ledger);
             // The bucket has all the above once its catalog has this.
             create(dev, DATABASES, "{\"name\":\"last\"}");
             recovery.backUpKeys();
@@ -143,6 +152,9 @@ class RecoveryIT {
             recovery.destroy(dev);
             ledger.stop();
         }
+        Path firstBucket = Files.move(data.resolve("objects"), directory.resolve("first"));
+        recoverFromCopy(copy, firstBucket, ledger, copied, password);
+        Files.move(firstBucket, data.resolve("objects"));
 
         String report = recovery.recover("--yes", "--force");
 
@@ -211,6 +223,66 @@ class RecoveryIT {
             assertEquals("7", sql(dev, "asleep", "SELECT x FROM t"));
             assertEquals("8", sql(dev, "preview", "SELECT x FROM t"));
             assertEquals("9", sql(dev, "unused", "SELECT x FROM later"));
+        }
+    }
+
+    /**
+     * Makes a complete pass while a database is rewritten and branched, and then one that is killed.
+     *
+     * @return the ledger's mark from before the complete pass
+     */
+    private long copyUnderLoad(DevProcess dev, Path copy, Ledger ledger) throws Exception {
+        create(dev, DATABASES, "{\"name\":\"busy\",\"history_retention\":\"0\"}");
+        sql(dev, "busy", "CREATE TABLE t AS SELECT x, 0 AS n FROM generate_series(1, 20000) x");
+        long mark = ledger.mark();
+        Process pass = recovery.startCopy(copy);
+        // The pass first waits ten seconds. The number of rounds is limited, so that a slow machine gets no more work.
+        for (int round = 0; round < 8 && !pass.waitFor(round == 0 ? 6 : 1, TimeUnit.SECONDS); round++) {
+            sql(dev, "busy", "UPDATE t SET n = n + 1");
+            if (round % 2 == 0) {
+                // A stop makes a snapshot.
+                dev.api().stop("demo", "busy");
+            } else {
+                BucketRecovery.branch(dev, "busy", "busy" + round);
+            }
+        }
+        assertTrue(BucketRecovery.succeed(pass).contains("The check passed"));
+        Awaitility.await("health shows the copy")
+                .atMost(Limits.HANG)
+                .until(() -> dev.api().get("/v2/health").body().has("backup_copy_age_seconds"));
+        assertTrue(dev.api().text("/metrics").contains("\nspg99_backup_copy_age_seconds "));
+
+        BucketRecovery.branch(dev, "app", "late");
+        BucketRecovery.awaitArchived(dev, "demo", "app");
+        Process killed = recovery.startCopy(copy, "--wait", "0");
+        try (BufferedReader output = killed.inputReader()) {
+            assertTrue(output.lines().anyMatch(line -> line.startsWith("The catalog is copied")));
+            killed.destroy();
+        }
+        killed.waitFor();
+        return mark;
+    }
+
+    /** The first bucket is out of reach, and all disks are empty. */
+    private void recoverFromCopy(Path copy, Path firstBucket, Ledger ledger, long copied, String password)
+            throws Exception {
+        Exit.assertRefused(recovery.startCopy(copy), "is empty");
+        Path second = Files.createDirectory(directory.resolve("recovered"));
+        Files.move(copy, second.resolve("objects"));
+
+        String report = new BucketRecovery(second).recover("--yes");
+
+        assertTrue(report.contains("This is a copy") && !report.contains("INCOMPLETE"), report);
+        List.of("app", "asleep", "preview", "busy").forEach(database -> assertRecoverable(report, database));
+        try (DevProcess dev = DevProcess.start(second)) {
+            assertEquals(password, dev.password());
+            ledger.verify(dev.jdbcUrl(), copied, Long.MAX_VALUE);
+            assertEquals("8", sql(dev, "preview", "SELECT x FROM t"));
+            assertEquals("20000 1", sql(dev, "busy", "SELECT count(*) || ' ' || count(DISTINCT n) FROM t"));
+            Path old = Files.createDirectory(directory.resolve("old"));
+            Files.createSymbolicLink(old.resolve("objects"), firstBucket);
+            Exit.assertRefused(
+                    new BucketRecovery(old).startCopy(second.resolve("objects")), "was recovered from the target");
         }
     }
 

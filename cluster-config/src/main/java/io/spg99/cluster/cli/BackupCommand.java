@@ -11,12 +11,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code ./spg99 backup keys FILE}. */
+/** {@code ./spg99 backup keys FILE}, and the parent of {@link BackupCopyCommand}. */
 @Command(
         name = "backup",
-        description = "Save what 'spg99 recover' needs beside the bucket.",
-        footer = "spg99 backup keys platform.keys",
-        synopsisSubcommandLabel = "keys FILE",
+        description = "Save what 'spg99 recover' needs: the keys, and a copy of the bucket.",
+        footer = {"spg99 backup keys platform.keys", "spg99 backup copy --to /mnt/backup/objects"},
+        subcommands = BackupCopyCommand.class,
+        synopsisSubcommandLabel = "COMMAND",
         mixinStandardHelpOptions = true)
 final class BackupCommand {
 

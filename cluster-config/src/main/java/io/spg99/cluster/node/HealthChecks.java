@@ -66,7 +66,8 @@ final class HealthChecks {
         this.groups = new SafekeeperGroups(node.system(), discovery);
         this.drain = drain;
         this.cluster = settings.has(Role.CONTROL)
-                ? Optional.of(new ClusterHealth(node.resources().meters()))
+                ? Optional.of(new ClusterHealth(
+                        node.resources().meters(), node.config().getDuration("spg99.health.backup-copy-age")))
                 : Optional.empty();
     }
 

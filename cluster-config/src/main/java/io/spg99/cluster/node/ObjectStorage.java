@@ -109,6 +109,17 @@ public final class ObjectStorage {
                                 Optional.of(config.getString("session-token")).filter(token -> !token.isEmpty()))),
                 Optional.of(config.getString("ca-file"))
                         .filter(file -> !file.isEmpty())
-                        .map(Path::of));
+                        .map(Path::of),
+                encryption(config));
+    }
+
+    private static Optional<S3Settings.Encryption> encryption(Config config) {
+        return switch (config.getString("encryption")) {
+            case "sse-s3" -> Optional.of(S3Settings.Encryption.S3);
+            case "sse-kms" ->
+                Optional.of(S3Settings.Encryption.kms(
+                        Optional.of(config.getString("kms-key-id")).filter(id -> !id.isEmpty())));
+            default -> Optional.empty();
+        };
     }
 }

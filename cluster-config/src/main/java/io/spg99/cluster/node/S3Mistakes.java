@@ -9,6 +9,7 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Finds the mistakes in the settings of a bucket that show without asking the server. */
@@ -48,6 +49,17 @@ final class S3Mistakes {
         if (!root.getString(S3 + "access-key").isEmpty()
                 && root.getString(S3 + "secret-key").isEmpty()) {
             return mistake("secret-key", "must be set when access-key is set");
+        }
+        String encryption = root.getString(S3 + "encryption");
+        if (!Set.of("default", "sse-s3", "sse-kms").contains(encryption)) {
+            return mistake("encryption", "must be default, sse-s3 or sse-kms");
+        }
+        String key = root.getString(S3 + "kms-key-id");
+        if (!key.isEmpty() && !encryption.equals("sse-kms")) {
+            return mistake("kms-key-id", "needs encryption = sse-kms");
+        }
+        if (!key.matches("[!-~]*")) {
+            return mistake("kms-key-id", "must be the ID, the ARN or the alias of a key, without spaces");
         }
         String ca = root.getString(S3 + "ca-file");
         if (!ca.isEmpty() && !hasCertificates(ca)) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.cluster.rotation.DerivedId;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.backup.CopyRecords;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -136,11 +137,21 @@ public final class SystemTimeline implements Recoveries {
                             + " run it again")
                     .formatted(latest));
         }
+        if (latest == recovery && isCopied()) {
+            return Optional.of("object storage is a copy from 'spg99 backup copy', which lacks the last commits: run"
+                    + " 'spg99 recover' on it, with an empty data directory");
+        }
         return latest == recovery
                 ? Optional.empty()
                 : Optional.of(("this node belongs to recovery %d of its platform, which object storage does not have:"
                                 + " give it the same spg99.object-storage settings as 'spg99 recover' had")
                         .formatted(recovery));
+    }
+
+    /** A recovery would ignore what a node adds to a copied timeline of the system database. */
+    private boolean isCopied() throws IOException {
+        TimelineId timeline = recovery == 0 ? id : base(recovery).timeline().timeline();
+        return new CopyRecords(objects).lastPass(timeline).isPresent();
     }
 
     @Override

@@ -31,6 +31,8 @@ class BucketCheckTest {
 
     private final Set<String> objects = ConcurrentHashMap.newKeySet();
     private volatile boolean replaces;
+    private volatile boolean encrypts;
+    private String encryption = "default";
 
     @TempDir
     private Path directory;
@@ -43,9 +45,9 @@ class BucketCheckTest {
             Path file = Files.writeString(directory.resolve("dev.conf"), """
                     spg99.object-storage.kind = s3
                     spg99.object-storage.s3 { endpoint = "http://127.0.0.1:%d", bucket = pages
-                                              access-key = key, secret-key = %s }
+                                              access-key = key, secret-key = %s, encryption = %s }
                     """.formatted(
-                            server.getAddress().getPort(), SECRET));
+                            server.getAddress().getPort(), SECRET, encryption));
             return new BucketCheck(DoctorTarget.ofDev(directory, Optional.of(file), 0, 0), true, Clock.systemUTC())
                     .run();
         } finally {
@@ -67,6 +69,12 @@ class BucketCheckTest {
         switch (exchange.getRequestMethod()) {
             case "PUT" -> send(exchange, objects.add(key) || replaces ? 200 : 412, "");
             case "DELETE" -> send(exchange, objects.remove(key) ? 204 : 404, "");
+            case "HEAD" -> {
+                if (encrypts) {
+                    exchange.getResponseHeaders().set("x-amz-server-side-encryption", "AES256");
+                }
+                send(exchange, 200, "");
+            }
             default -> {
                 if (objects.contains(key)) {
                     exchange.getResponseHeaders().set("Content-Range", "bytes 2-4/10");
@@ -87,6 +95,24 @@ class BucketCheckTest {
         replaces = true;
         assertFinds(check(this::serve), Status.PROBLEM, "If-None-Match", "use a server that honours it");
         assertEquals(Set.of(), objects);
+    }
+
+    @Test
+    void givenEncryption_whenChecked_thenTheServerMustAcceptAndConfirmIt() throws IOException {
+        encryption = "sse-s3";
+        assertFinds(check(this::serve), Status.PROBLEM, "ignores the request to encrypt", "s3.encryption");
+
+        encrypts = true;
+        assertFinds(check(this::serve), Status.OK, "encryption", "");
+
+        List<Finding> refused = check(exchange -> {
+            if (exchange.getRequestMethod().equals("PUT")) {
+                send(exchange, 501, "<Error><Code>NotImplemented</Code></Error>");
+            } else {
+                serve(exchange);
+            }
+        });
+        assertFinds(refused, Status.PROBLEM, "refuses to write an encrypted object", "kms-key-id");
     }
 
     @ParameterizedTest

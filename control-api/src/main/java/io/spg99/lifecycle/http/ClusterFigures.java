@@ -11,15 +11,29 @@ import org.jspecify.annotations.Nullable;
  * The measurements that {@code GET /v2/cluster} shows. Each lag is the largest among the awake databases.
  *
  * @param nodes the members that send reports, by name
+ * @param backupCopyAgeSeconds since the last good pass of {@code spg99 backup copy} began; null if there was none
  */
 public record ClusterFigures(
-        List<NodeFigures> nodes, List<SafekeeperFigures> safekeepers, long snapshotLagBytes, double archiveLagSeconds) {
+        List<NodeFigures> nodes,
+        List<SafekeeperFigures> safekeepers,
+        long snapshotLagBytes,
+        double archiveLagSeconds,
+        @Nullable Long backupCopyAgeSeconds) {
 
     public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0);
 
     public ClusterFigures {
         nodes = List.copyOf(nodes);
         safekeepers = List.copyOf(safekeepers);
+    }
+
+    /** The figures of a platform without a copy of its bucket. */
+    public ClusterFigures(
+            List<NodeFigures> nodes,
+            List<SafekeeperFigures> safekeepers,
+            long snapshotLagBytes,
+            double archiveLagSeconds) {
+        this(nodes, safekeepers, snapshotLagBytes, archiveLagSeconds, null);
     }
 
     /**

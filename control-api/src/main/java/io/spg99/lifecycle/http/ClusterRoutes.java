@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -26,6 +27,7 @@ record ClusterRoutes(Health health) {
         json.put("safekeepers", figures.safekeepers());
         json.put("snapshot_lag_bytes", figures.snapshotLagBytes());
         json.put("archive_lag_seconds", figures.archiveLagSeconds());
+        Optional.ofNullable(figures.backupCopyAgeSeconds()).ifPresent(age -> json.put("backup_copy_age_seconds", age));
         return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
     }
 }

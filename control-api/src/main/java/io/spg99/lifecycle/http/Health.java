@@ -55,7 +55,8 @@ public interface Health {
         POSTGRES_BUILD,
         ZONE,
         IMPORT,
-        DRAIN;
+        DRAIN,
+        BACKUP_COPY;
 
         @JsonValue
         public String word() {

@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -73,6 +74,8 @@ final class SystemRoutes {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("status", status);
         json.put("problems", problems);
+        Optional.ofNullable(health.figures().backupCopyAgeSeconds())
+                .ifPresent(age -> json.put("backup_copy_age_seconds", age));
         json.put("live", live);
         json.put("ready", ready);
         json.put("roles", roles);

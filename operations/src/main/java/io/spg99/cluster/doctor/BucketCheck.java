@@ -22,8 +22,8 @@ record BucketCheck(Target target, boolean writes, Clock clock) implements Check 
     /** For each call. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    /** The check makes at most five calls. */
-    static final Duration LONGEST = LIMIT.multipliedBy(5);
+    /** The check makes at most six calls. */
+    static final Duration LONGEST = LIMIT.multipliedBy(6);
 
     @Override
     public String name() {
@@ -50,7 +50,10 @@ record BucketCheck(Target target, boolean writes, Clock clock) implements Check 
             BucketProbe.Listing listing = probe.list();
             Optional<Finding> time = listing.serverTime()
                     .map(theirs -> ClockCheck.compare("the S3 server", theirs, asked, clock.instant()));
-            String works = writes ? "listing, conditional writes, ranged reads and deletion work" : "listing works";
+            String encryption = settings.encryption().isPresent() ? " encryption," : "";
+            String works = writes
+                    ? "listing, conditional writes,%s ranged reads and deletion work".formatted(encryption)
+                    : "listing works";
             Finding finding = listing.fault()
                     .or(() -> writes ? probe.write() : Optional.empty())
                     .map(fault -> problem(fault.cause(), fault.fix()))

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.http.Health.Problem;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ public final class ClusterHealth {
     private final LabelledGauges problemGauges;
     private final LabelledGauges nodeGauges;
     private final KnownDamage damage;
+    private final BackupCopyAge backupCopy;
 
     private volatile List<Fault> imports = List.of();
     private volatile Set<String> usedBuilds = Set.of();
@@ -35,7 +37,14 @@ public final class ClusterHealth {
     private volatile List<Problem> problems = List.of();
     private volatile ClusterFigures figures = ClusterFigures.NONE;
 
+    /** For a caller to which no copy of the bucket is too old. */
     public ClusterHealth(MeterRegistry meters) {
+        this(meters, ChronoUnit.MILLENNIA.getDuration());
+    }
+
+    /** @param backupCopyAge a copy of the bucket that is older is a problem */
+    public ClusterHealth(MeterRegistry meters, Duration backupCopyAge) {
+        backupCopy = new BackupCopyAge(meters, backupCopyAge);
         damage = new KnownDamage(meters);
         problemGauges = new LabelledGauges(MultiGauge.builder("spg99.health.problems")
                 .description("1 while this node has a problem of this kind")
@@ -43,6 +52,10 @@ public final class ClusterHealth {
         nodeGauges = new LabelledGauges(MultiGauge.builder("spg99.cluster.nodes")
                 .description("The nodes in this state")
                 .register(meters));
+    }
+
+    BackupCopyAge backupCopy() {
+        return backupCopy;
     }
 
     public KnownDamage damage() {

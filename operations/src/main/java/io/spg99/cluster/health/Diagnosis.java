@@ -249,6 +249,10 @@ final class Diagnosis {
         return fresh().anyMatch(report -> report.objectStorage() == NodeReport.Storage.OK);
     }
 
+    Optional<BackupCopyAge.Copy> backupCopy() {
+        return BackupCopyAge.newest(reports.stream().map(Received::report));
+    }
+
     ClusterFigures figures() {
         return new ClusterFigures(
                 reports.stream()
@@ -268,7 +272,8 @@ final class Diagnosis {
                 fresh().mapToLong(report -> report.lag().snapshotBytes()).max().orElse(0),
                 fresh().mapToDouble(report -> report.lag().archiveSeconds())
                         .max()
-                        .orElse(0));
+                        .orElse(0),
+                backupCopy().map(copy -> copy.ageSeconds(now)).orElse(null));
     }
 
     private static NodeFigures figures(Received received) {

@@ -101,6 +101,7 @@ public final class HealthCollector {
         faults.addAll(diagnosis.missingBuilds(ports.result().usedBuilds()));
         faults.addAll(ports.result().damage().faults());
         faults.addAll(ports.result().importFaults());
+        ports.result().backupCopy().judge(diagnosis.backupCopy(), now).ifPresent(faults::add);
         ClusterFigures figures = diagnosis.figures();
         faults.addAll(ZoneFaults.find(view.nodes(), figures.safekeepers()));
         ProblemHistory history = state.history().next(faults, now);

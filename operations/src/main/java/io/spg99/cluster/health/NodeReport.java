@@ -1,6 +1,7 @@
 package io.spg99.cluster.health;
 
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param faults      what is wrong by the node's own thresholds
  * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
+ * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
  */
 public record NodeReport(
         String name,
@@ -28,7 +30,8 @@ public record NodeReport(
         Lag lag,
         List<Fault> faults,
         Set<String> builds,
-        @Nullable Integer landlockAbi) {
+        @Nullable Integer landlockAbi,
+        @Nullable Instant backupCopyAt) {
     /** A node that runs PostgreSQL registers this gauge, and its reports have the value. */
     public static final String LANDLOCK_GAUGE = "spg99.confinement.landlock.abi";
 
@@ -36,7 +39,7 @@ public record NodeReport(
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
     }
 
-    /** A report without the Landlock ABI. */
+    /** A report without the Landlock ABI and without a copy. */
     public NodeReport(
             String name,
             long member,
@@ -49,7 +52,20 @@ public record NodeReport(
             Lag lag,
             List<Fault> faults,
             Set<String> builds) {
-        this(name, member, load, databases, objectStorage, disks, certificates, safekeepers, lag, faults, builds, null);
+        this(
+                name,
+                member,
+                load,
+                databases,
+                objectStorage,
+                disks,
+                certificates,
+                safekeepers,
+                lag,
+                faults,
+                builds,
+                null,
+                null);
     }
 
     /** A report without builds. */

@@ -1,6 +1,7 @@
 package io.spg99.cluster.health;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.files.LastCopyFile;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.storage.postgres.PostgresBuilds;
 import java.nio.file.Path;
@@ -154,7 +155,8 @@ public final class SelfCheck implements AutoCloseable {
                 gauges.lag(),
                 List.copyOf(faults),
                 node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
-                gauges.landlockAbi());
+                gauges.landlockAbi(),
+                LastCopyFile.read(node.disks().data()).orElse(null));
         gauges.show(report);
         return new Result(report, fitness.judge(disks, storage, now));
     }

@@ -56,9 +56,14 @@ final class DatabaseCheck {
     private final ObjectStore bucket;
     private final Workspace workspace;
     private final boolean replay;
+    private final boolean ofCopy;
 
-    /** @param replay each database is also sealed, in an overlay */
-    DatabaseCheck(ObjectStore bucket, Workspace workspace, boolean replay) {
+    /**
+     * @param replay each database is also sealed, in an overlay
+     * @param ofCopy the bucket is a copy, whose histories have gaps if a retention is shorter than its interval
+     */
+    DatabaseCheck(ObjectStore bucket, Workspace workspace, boolean replay, boolean ofCopy) {
+        this.ofCopy = ofCopy;
         this.bucket = bucket;
         this.workspace = workspace;
         this.replay = replay;
@@ -112,7 +117,9 @@ final class DatabaseCheck {
 
     /** Only a check with a replay reads all layers and all WAL. Any other one finds the objects that are missing. */
     List<Damage> verify(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
-        List<Damage> damage = new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING).verify();
+        List<Damage> damage = new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING)
+                .allowingGaps(ofCopy)
+                .verify();
         Set<String> replaced =
                 damage.isEmpty() ? Set.of() : replacedByWal(timelines.getFirst().base());
         if (replaced.isEmpty()) {

@@ -8,6 +8,8 @@ import io.spg99.cluster.recovery.Assessment.Verdict;
 import io.spg99.cluster.rotation.Rotations;
 import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.backup.CopyRecords;
+import io.spg99.storage.backup.CopyRecords.CompletePass;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
@@ -111,14 +113,22 @@ public final class Recovery {
             }
             try (Workspace workspace = Workspace.open(site, bucket.objects())) {
                 Report report = examine(bucket.objects(), workspace, 1);
-                if (!force) {
+                // A copy shows no sign of its platform, and a pass ends when it sees the recovery.
+                boolean ofCopy = Survey.lastPass(site.recoveries(bucket.objects(), keys.platform()), bucket.objects())
+                        .isPresent();
+                boolean watches = !force && !ofCopy;
+                if (watches) {
                     SignsOfLife.requireQuiet(bucket.objects(), report, say);
                 }
-                say.accept("A recovery gives up all later commits, and the former nodes can never run again.");
+                say.accept(
+                        ofCopy
+                                ? "The copy becomes the platform's bucket. The former platform does not notice that:"
+                                        + " stop its nodes yourself."
+                                : "A recovery gives up all later commits, and the former nodes can never run again.");
                 if (!confirmed.getAsBoolean()) {
                     throw new UserError("the recovery was not confirmed, so nothing was changed");
                 }
-                if (!force) {
+                if (watches) {
                     // The operator may have taken minutes, in which even an idle platform may have written.
                     SignsOfLife.requireQuiet(bucket.objects(), report, line -> {});
                 }
@@ -185,13 +195,16 @@ public final class Recovery {
     private Report examine(ObjectStore bucket, Workspace workspace, int rounds) throws IOException {
         say.accept("Reading the catalog and the databases in %s …".formatted(site.bucketName()));
         Recoveries system = site.recoveries(bucket, keys.platform());
-        DatabaseCheck check = new DatabaseCheck(bucket, workspace, replay);
+        Optional<CompletePass> copied = Survey.lastPass(system, bucket);
+        copied.ifPresent(pass -> say.accept(
+                "This is a copy. Its last complete pass began at %s UTC.".formatted(Report.format(pass.beganAt()))));
+        DatabaseCheck check = new DatabaseCheck(bucket, workspace, replay, copied.isPresent());
         Map<String, Assessment> assessments = new HashMap<>();
         try (CatalogReader reader = new CatalogReader(site.settings())) {
             for (int round = 1; ; round++) {
                 Survey survey;
                 try {
-                    survey = Survey.take(system, bucket, workspace, reader, keys, check);
+                    survey = Survey.take(system, bucket, workspace, reader, Optional.of(keys), check);
                 } catch (IOException e) {
                     if (round == rounds) {
                         throw new IOException("the catalog cannot be recovered: " + e.getMessage(), e);
@@ -277,6 +290,7 @@ public final class Recovery {
         }
         try (Site.Bucket bucket = site.writeBucket()) {
             Recoveries system = site.recoveries(bucket.objects(), keys.platform());
+            new CopyRecords(bucket.objects()).markRecovered(survey.number());
             Sealed sealed =
                     workspace.seal(bucket.objects(), survey.successor(), survey.source(), survey.end(), Survey.SYSTEM);
             system.putSuccessor(survey.number(), new Base(sealed.image(), sealed.base()));

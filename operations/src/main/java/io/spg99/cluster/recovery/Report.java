@@ -57,6 +57,17 @@ record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> ou
         return all().anyMatch(Assessment::isProblem);
     }
 
+    /** Returns a line for the catalog and for each database that would lose something. */
+    List<String> problems() {
+        return all().filter(Assessment::isProblem)
+                .map(it -> "%s: %s: %s"
+                        .formatted(
+                                it.owner().equals(Survey.SYSTEM) ? CATALOG : it.name(),
+                                it.verdict() == Verdict.LOST ? "FAILED" : "INCOMPLETE",
+                                it.note()))
+                .toList();
+    }
+
     static String format(Instant time) {
         return TIME.format(time);
     }

@@ -4,6 +4,8 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.catalog.PlatformKeyRows;
 import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.storage.backup.CopyRecords;
+import io.spg99.storage.backup.CopyRecords.CompletePass;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
@@ -21,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The result of recovering the system database in an overlay, which changes nothing in the bucket.
@@ -48,13 +51,23 @@ record Survey(
     static final TimelineOwner SYSTEM =
             new TimelineOwner(Recoveries.DATABASE_ID, Recoveries.DATABASE_NAME, Recoveries.DATABASE_NAME);
 
-    /** Blocks. */
+    /** Returns the last complete pass if the bucket is a copy, in which no platform has run. Blocks. */
+    static Optional<CompletePass> lastPass(Recoveries system, ObjectStore bucket) throws IOException {
+        Base source = system.base(lastStarted(system, system.latestRecovery()));
+        return new CopyRecords(bucket).lastPass(source.timeline().timeline());
+    }
+
+    /**
+     * Blocks.
+     *
+     * @param keyFile without it, the catalog's secrets are not tested
+     */
     static Survey take(
             Recoveries system,
             ObjectStore bucket,
             Workspace workspace,
             CatalogReader reader,
-            PlatformKeys keyFile,
+            Optional<PlatformKeys> keyFile,
             DatabaseCheck check)
             throws IOException {
         int latest = system.latestRecovery();
@@ -62,10 +75,15 @@ record Survey(
         Base source = system.base(started);
         TimelineBase timeline = source.timeline();
         List<String> snapshots = new SnapshotStore(bucket, timeline.timeline()).names();
-        Lsn end = ArchiveEnd.of(bucket, timeline).end();
+        CopyRecords copy = new CopyRecords(bucket);
+        // An unfinished pass may have copied later commits of the catalog, but not the timelines that they name.
+        Optional<Lsn> complete = copy.lastPass(timeline.timeline()).map(CompletePass::catalogEnd);
+        Lsn archived = ArchiveEnd.of(bucket, timeline).end();
+        Lsn end = Lsn.min(archived, complete.orElse(archived));
         // A recovery that never started is continued if nothing has changed, so the command is safe to repeat.
         boolean repeated = system.successorId(latest, timeline.timeline(), end)
-                .equals(system.base(latest).timeline().timeline());
+                        .equals(system.base(latest).timeline().timeline())
+                && !copy.isCopiedRecovery(latest);
         int number = repeated ? latest : latest + 1;
         TimelineId successor = system.successorId(number, timeline.timeline(), end);
         try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
@@ -78,9 +96,10 @@ record Survey(
                     connection -> new Content(
                             reader.read(connection),
                             PlatformKeyRows.fingerprints(connection),
-                            keyFile.unreadable(connection)));
+                            keyFile.isPresent() ? keyFile.get().unreadable(connection) : 0));
             List<CatalogReader.Entry> databases = content.databases();
-            boolean behind = snapshots.stream().map(SnapshotStore::endOf).anyMatch(end::isBefore);
+            boolean behind = Stream.concat(snapshots.stream().map(SnapshotStore::endOf), complete.stream())
+                    .anyMatch(archived::isBefore);
             Assessment catalog = new Assessment(
                     SYSTEM,
                     behind ? Assessment.Verdict.INCOMPLETE : Assessment.Verdict.RECOVERABLE,

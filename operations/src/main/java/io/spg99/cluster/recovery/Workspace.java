@@ -49,6 +49,7 @@ final class Workspace implements AutoCloseable {
     private final ObjectStore bucket;
     private final BaseImages images;
     private final BaseFiles baseFiles;
+    private final Thread hook;
 
     private Workspace(Path root, OsUser user, Site site, ObjectStore bucket) throws IOException {
         this.root = root;
@@ -63,14 +64,14 @@ final class Workspace implements AutoCloseable {
         // Reading an image of an earlier release stores a copy of it.
         this.images = new BaseImages(builds, user, rehearse().objects(), root.resolve("images"));
         this.baseFiles = site.baseFiles(images);
+        // Ctrl-C must not leave copies of databases behind.
+        this.hook = TemporaryDirectory.atExit(this::close);
     }
 
     /** @param bucket is only read */
     static Workspace open(Site site, ObjectStore bucket) throws IOException {
         OsUser user = OsUser.forPostgres();
-        Path parent = Path.of(Optional.ofNullable(System.getenv("TMPDIR"))
-                .filter(name -> !name.isEmpty())
-                .orElse(System.getProperty("java.io.tmpdir")));
+        Path parent = TemporaryDirectory.parent();
         if (!Files.isWritable(parent) || !user.canReach(parent.toAbsolutePath())) {
             throw new UserError("%s must be writable, and the user %s must be able to enter it: set TMPDIR to another"
                             .formatted(parent, user.name())
@@ -80,10 +81,7 @@ final class Workspace implements AutoCloseable {
         try {
             // PostgreSQL's user passes through. All data is in private directories below it.
             Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx--x--x"));
-            Workspace workspace = new Workspace(root, user, site, bucket);
-            // Ctrl-C must not leave copies of databases behind.
-            Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(workspace::close));
-            return workspace;
+            return new Workspace(root, user, site, bucket);
         } catch (IOException | RuntimeException e) {
             FileTree.delete(root);
             throw e;
@@ -172,5 +170,6 @@ final class Workspace implements AutoCloseable {
         } catch (IOException e) {
             LOG.warn("cannot delete a temporary directory: directory={}", root, e);
         }
+        TemporaryDirectory.cancel(hook);
     }
 }

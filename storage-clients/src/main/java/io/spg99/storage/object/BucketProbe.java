@@ -30,6 +30,7 @@ public final class BucketProbe implements AutoCloseable {
     private static final String S3 = "spg99.object-storage.s3.";
 
     private static final int FORBIDDEN = 403;
+    private static final int SERVER_BUSY = 503;
 
     private static final byte[] CONTENT = "0123456789".getBytes(StandardCharsets.US_ASCII);
 
@@ -90,7 +91,7 @@ public final class BucketProbe implements AutoCloseable {
         }
     }
 
-    /** Writes an object under {@code probe/} twice, reads a part of it, and deletes it. */
+    /** Writes an object under {@code probe/} twice, checks its encryption, reads a part of it, and deletes it. */
     public Optional<Fault> write() {
         String key = "probe/" + UUID.randomUUID();
         try {
@@ -111,6 +112,12 @@ public final class BucketProbe implements AutoCloseable {
         try {
             if (store.putIfAbsent(key, CONTENT)) {
                 return Optional.of(noConditionalWrites());
+            }
+            Optional<String> wanted = settings.encryption().map(S3Settings.Encryption::algorithm);
+            if (wanted.isPresent() && !store.encryptionOf(key).equals(wanted)) {
+                return Optional.of(new Fault(
+                        "the server ignores the request to encrypt objects with " + wanted.get(),
+                        "use a server that supports it, or correct " + S3 + "encryption"));
             }
             return Arrays.equals(store.read(key, 2, 3), Arrays.copyOfRange(CONTENT, 2, 5))
                     ? Optional.empty()
@@ -177,6 +184,15 @@ public final class BucketProbe implements AutoCloseable {
                 new Fault(
                         "the bucket is not in the region " + settings.region(),
                         "set %sregion to %s".formatted(S3, region.orElse("the bucket's region")));
+            case String other
+            when action.equals("write") && settings.encryption().isPresent() && refusal.statusCode() != SERVER_BUSY ->
+                new Fault(
+                        "the server refuses to write an encrypted object, with status %d %s"
+                                .formatted(refusal.statusCode(), other)
+                                .strip(),
+                        ("check %sencryption and kms-key-id, that the server has that key, and that the credentials"
+                                        + " have s3:PutObject, kms:GenerateDataKey and kms:Decrypt")
+                                .formatted(S3));
             default ->
                 switch (refusal.statusCode()) {
                     case S3ObjectStore.NOT_IMPLEMENTED ->

@@ -66,6 +66,11 @@ public abstract class ForwardingObjectStore implements ObjectStore {
     }
 
     @Override
+    public List<ListedObject> describe(String prefix) throws IOException {
+        return next.describe(prefix);
+    }
+
+    @Override
     public List<String> listAfter(String prefix, String after) throws IOException {
         return next.listAfter(prefix, after);
     }

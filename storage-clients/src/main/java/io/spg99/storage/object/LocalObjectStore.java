@@ -22,6 +22,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -207,13 +208,24 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public List<String> list(String prefix) throws IOException {
+        return files(prefix).stream().map(ListedObject::key).toList();
+    }
+
+    @Override
+    public List<ListedObject> describe(String prefix) throws IOException {
+        return files(prefix).stream()
+                .filter(object -> ObjectKey.isValid(object.key()))
+                .toList();
+    }
+
+    private List<ListedObject> files(String prefix) throws IOException {
         // Only the directory that the prefix names is walked, not the whole store.
         int slash = prefix.lastIndexOf('/');
         Path directory = slash < 0 ? root : path(prefix.substring(0, slash));
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        List<String> keys = new ArrayList<>();
+        List<ListedObject> objects = new ArrayList<>();
         Files.walkFileTree(directory, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path found, BasicFileAttributes attributes) {
@@ -224,7 +236,10 @@ public final class LocalObjectStore implements ObjectStore {
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 String key = root.relativize(file).toString();
                 if (attributes.isRegularFile() && key.startsWith(prefix)) {
-                    keys.add(key);
+                    objects.add(new ListedObject(
+                            key,
+                            attributes.size(),
+                            attributes.lastModifiedTime().toInstant()));
                 }
                 return FileVisitResult.CONTINUE;
             }
@@ -237,13 +252,14 @@ public final class LocalObjectStore implements ObjectStore {
                 throw e;
             }
         });
-        return keys.stream().sorted().toList();
+        return objects.stream().sorted(Comparator.comparing(ListedObject::key)).toList();
     }
 
     @Override
     public List<String> listDirectories(String prefix) throws IOException {
-        try (Stream<Path> entries = Files.list(path(prefix.substring(0, prefix.length() - 1)))) {
-            return entries.filter(Files::isDirectory)
+        Path directory = prefix.isEmpty() ? root : path(prefix.substring(0, prefix.length() - 1));
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries.filter(entry -> Files.isDirectory(entry) && !entry.equals(temporary))
                     .map(entry -> String.valueOf(entry.getFileName()))
                     .sorted()
                     .toList();

@@ -12,8 +12,12 @@ final class ObjectKey {
 
     private ObjectKey() {}
 
+    static boolean isValid(String key) {
+        return key.length() <= LONGEST && FORM.matcher(key).matches();
+    }
+
     static String require(String key) {
-        if (key.length() > LONGEST || !FORM.matcher(key).matches()) {
+        if (!isValid(key)) {
             throw new IllegalArgumentException("not an object key: key=" + key);
         }
         return key;

@@ -90,6 +90,11 @@ public interface ObjectStore {
     /** Names that begin with {@code prefix}, sorted. */
     List<String> list(String prefix) throws IOException;
 
+    /** Like {@link #list}, with lengths and times. It leaves out what another program has stored under an invalid key. */
+    default List<ListedObject> describe(String prefix) throws IOException {
+        throw new UnsupportedOperationException("this store keeps no times");
+    }
+
     /** Like {@link #list}, but only the names that sort after {@code after}. The cost follows their number. */
     default List<String> listAfter(String prefix, String after) throws IOException {
         return list(prefix).stream().filter(key -> key.compareTo(after) > 0).toList();
@@ -99,7 +104,7 @@ public interface ObjectStore {
      * Returns, sorted, the words that follow {@code prefix} in the names of objects and are followed by a slash. The
      * cost follows the number of these words.
      *
-     * @param prefix ends with a slash
+     * @param prefix is empty, or ends with a slash
      */
     default List<String> listDirectories(String prefix) throws IOException {
         return list(prefix).stream()

@@ -8,7 +8,9 @@ import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -36,6 +38,7 @@ import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
@@ -97,6 +100,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final List<BucketConnections> pools;
     private final String bucket;
     private final String prefix;
+    private final @Nullable String encryption;
+    private final @Nullable String kmsKeyId;
     private final Duration attemptLimit;
     private final Duration callLimit;
 
@@ -116,6 +121,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     S3ObjectStore(S3Settings settings, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
         this.bucket = settings.bucket();
         this.prefix = settings.prefix().isEmpty() ? "" : settings.prefix() + "/";
+        this.encryption =
+                settings.encryption().map(S3Settings.Encryption::algorithm).orElse(null);
+        this.kmsKeyId =
+                settings.encryption().flatMap(S3Settings.Encryption::kmsKeyId).orElse(null);
         this.attemptLimit = attemptLimit;
         this.callLimit = callLimit;
         AwsCredentialsProvider credentials = settings.credentials()
@@ -167,7 +176,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             honoured = !probe(name);
             client.deleteObject(request -> request.bucket(bucket).key(name));
         } catch (SdkException e) {
-            if (!(e instanceof S3Exception refused) || refused.statusCode() != NOT_IMPLEMENTED) {
+            // A server without keys answers a request for encryption with the same status.
+            if (!(e instanceof S3Exception refused) || refused.statusCode() != NOT_IMPLEMENTED || encryption != null) {
                 LOG.warn(
                         "object storage cannot be written to now, so it is not known whether it honours If-None-Match: bucket={} reason={}",
                         bucket,
@@ -187,8 +197,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         Upload empty = Upload.of(new byte[0]);
         try {
             client.putObject(
-                    request -> request.bucket(bucket)
-                            .key(name)
+                    request -> newObject(request, name)
                             .ifNoneMatch("*")
                             .contentMD5(empty.md5())
                             .overrideConfiguration(limits -> limits.apiCallTimeout(PROBE_LIMIT)),
@@ -199,6 +208,22 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 return false;
             }
             throw e;
+        }
+    }
+
+    private PutObjectRequest.Builder newObject(PutObjectRequest.Builder request, String name) {
+        return request.bucket(bucket).key(name).serverSideEncryption(encryption).ssekmsKeyId(kmsKeyId);
+    }
+
+    /** Returns the algorithm with which the server says that it has encrypted an object. */
+    Optional<String> encryptionOf(String key) throws IOException {
+        String name = name(key);
+        try {
+            return Optional.ofNullable(
+                    client.headObject(request -> request.bucket(bucket).key(name))
+                            .serverSideEncryptionAsString());
+        } catch (SdkException e) {
+            throw failed("read", name, e);
         }
     }
 
@@ -233,8 +258,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
             Upload upload = Upload.of(file, 0, file.length());
             sender.putObject(
-                    request -> request.bucket(bucket)
-                            .key(name)
+                    request -> newObject(request, name)
                             .contentMD5(upload.md5())
                             .overrideConfiguration(limits -> limit(limits, upload.length())),
                     upload.body());
@@ -247,8 +271,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         return putUnlessThere(
                 name,
                 () -> sender.putObject(
-                        request -> request.bucket(bucket)
-                                .key(name)
+                        request -> newObject(request, name)
                                 .ifNoneMatch("*")
                                 .contentMD5(content.md5())
                                 .overrideConfiguration(limits -> limit(limits, content.length())),
@@ -299,8 +322,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     private void putParts(String name, RandomAccessFile content) throws IOException {
-        String upload = client.createMultipartUpload(
-                        request -> request.bucket(bucket).key(name))
+        String upload = client.createMultipartUpload(request -> request.bucket(bucket)
+                        .key(name)
+                        .serverSideEncryption(encryption)
+                        .ssekmsKeyId(kmsKeyId))
                 .uploadId();
         try {
             List<CompletedPart> parts = putParts(name, upload, content);
@@ -455,6 +480,16 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     @Override
     public List<String> list(String start) throws IOException {
         return keys(objects(start, null));
+    }
+
+    @Override
+    public List<ListedObject> describe(String start) throws IOException {
+        return objects(start, null).stream()
+                .map(object ->
+                        new ListedObject(object.key().substring(prefix.length()), object.size(), object.lastModified()))
+                .filter(object -> ObjectKey.isValid(object.key()))
+                .sorted(Comparator.comparing(ListedObject::key))
+                .toList();
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.util.Optional;
  * @param prefix      of all keys, without a slash at its end; empty for none
  * @param credentials looked for where AWS's tools look for them if not given
  * @param caFile      PEM certificates that the server is verified with, instead of those of the Java runtime
+ * @param encryption  what each write asks the server for; empty for the bucket's default
  */
 public record S3Settings(
         Optional<URI> endpoint,
@@ -18,11 +19,37 @@ public record S3Settings(
         String bucket,
         String prefix,
         Optional<Credentials> credentials,
-        Optional<Path> caFile) {
+        Optional<Path> caFile,
+        Optional<Encryption> encryption) {
+
+    public S3Settings(
+            Optional<URI> endpoint,
+            String region,
+            String bucket,
+            String prefix,
+            Optional<Credentials> credentials,
+            Optional<Path> caFile) {
+        this(endpoint, region, bucket, prefix, credentials, caFile, Optional.empty());
+    }
 
     public S3Settings(
             Optional<URI> endpoint, String region, String bucket, String prefix, Optional<Credentials> credentials) {
         this(endpoint, region, bucket, prefix, credentials, Optional.empty());
+    }
+
+    /**
+     * Server-side encryption.
+     *
+     * @param algorithm as the header {@code x-amz-server-side-encryption} has it
+     * @param kmsKeyId empty for SSE-S3, and for the default key of SSE-KMS
+     */
+    public record Encryption(String algorithm, Optional<String> kmsKeyId) {
+
+        public static final Encryption S3 = new Encryption("AES256", Optional.empty());
+
+        public static Encryption kms(Optional<String> keyId) {
+            return new Encryption("aws:kms", keyId);
+        }
     }
 
     /**

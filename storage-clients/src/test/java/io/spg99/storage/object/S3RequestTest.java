@@ -2,6 +2,7 @@ package io.spg99.storage.object;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.Headers;
@@ -12,20 +13,28 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** What a put says, and how long it may take, where the server is old, strict or far away. */
 class S3RequestTest {
 
     private static final int PIECE = 64 * 1024;
 
+    private static final String ENCRYPTION = "X-Amz-Server-Side-Encryption";
+
+    private final List<String> encrypted = new CopyOnWriteArrayList<>();
     private final List<Headers> asked = new CopyOnWriteArrayList<>();
     private volatile int millisForAPiece;
     private HttpServer server;
@@ -44,12 +53,35 @@ class S3RequestTest {
 
     private void answer(HttpExchange exchange) throws IOException {
         asked.add(exchange.getRequestHeaders());
+        if (exchange.getRequestHeaders().containsKey(ENCRYPTION)) {
+            encrypted.add("%s %s %s %s"
+                    .formatted(
+                            exchange.getRequestMethod(),
+                            exchange.getRequestURI().getPath().split("/", -1)[2],
+                            exchange.getRequestHeaders().getFirst(ENCRYPTION),
+                            exchange.getRequestHeaders().getFirst(ENCRYPTION + "-aws-kms-key-id")));
+        }
         InputStream body = exchange.getRequestBody();
         while (body.readNBytes(PIECE).length > 0) {
             pause();
         }
+        if (exchange.getRequestMethod().equals("POST")
+                || exchange.getRequestMethod().equals("GET")) {
+            answerWithXml(exchange);
+            return;
+        }
         exchange.getResponseHeaders().add("ETag", "\"tag\"");
         exchange.sendResponseHeaders(200, -1);
+        exchange.close();
+    }
+
+    /** No object exists, and every multipart upload succeeds. */
+    private static void answerWithXml(HttpExchange exchange) throws IOException {
+        boolean reads = exchange.getRequestMethod().equals("GET");
+        byte[] body = (reads ? "<Error><Code>NoSuchKey</Code></Error>" : "<Result><UploadId>1</UploadId></Result>")
+                .getBytes(StandardCharsets.US_ASCII);
+        exchange.sendResponseHeaders(reads ? 404 : 200, body.length);
+        exchange.getResponseBody().write(body);
         exchange.close();
     }
 
@@ -86,6 +118,7 @@ class S3RequestTest {
         assertEquals("*", said.getFirst("If-None-Match"));
         assertEquals("for an hour", said.getFirst("X-Amz-Security-Token"));
         assertFalse(said.containsKey("Expect"));
+        assertEquals(List.of(), encrypted);
     }
 
     @Test
@@ -96,5 +129,34 @@ class S3RequestTest {
         }
 
         assertEquals(1, asked.size(), "it was not given up and tried again");
+    }
+
+    /** S3 refuses these headers on the parts of an upload. The server's ETags are no MD5, as with SSE-KMS. */
+    @Test
+    void givenEncryption_thenEveryRequestThatCreatesAnObjectAsksForIt(@TempDir Path directory) throws IOException {
+        S3Settings settings = new S3Settings(
+                Optional.of(URI.create("http://127.0.0.1:" + server.getAddress().getPort())),
+                "us-east-1",
+                "spg99",
+                "",
+                Optional.of(new S3Settings.Credentials("key", "secret")),
+                Optional.empty(),
+                Optional.of(S3Settings.Encryption.kms(Optional.of("alias/k"))));
+        Path small = Files.write(directory.resolve("small"), new byte[1]);
+        Path large = Files.write(directory.resolve("large"), new byte[S3ObjectStore.PART + 1]);
+
+        try (S3ObjectStore store = new S3ObjectStore(settings)) {
+            store.putIfAbsent("bytes", new byte[1]);
+            store.putIfAbsent("file", small);
+            store.replace("replaced", small);
+            store.putIfAbsent("parts", large);
+            assertThrows(IOException.class, store::requireConditionalWrites);
+        }
+
+        assertEquals(
+                Stream.of("PUT bytes", "PUT file", "PUT replaced", "POST parts", "PUT probe", "PUT probe")
+                        .map(request -> request + " aws:kms alias/k")
+                        .toList(),
+                encrypted);
     }
 }

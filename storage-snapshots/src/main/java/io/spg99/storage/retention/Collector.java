@@ -83,7 +83,7 @@ public final class Collector {
         snapshots.expire(store, base, keepFrom, next);
         Needed needed = snapshots.deleteLayers(store, next);
         if (needed.isKnown()) {
-            deleteWal(base, needed);
+            deleteWal(timeline, base.segmentSize(), needed);
             if (needed.readers().slotsFrom().equals(Optional.of(needed.walFrom()))) {
                 // The slots may move on after the last snapshot of their writer.
                 next.pollSince(needed.manifests().readable().getLast().madeAtMillis());
@@ -101,11 +101,21 @@ public final class Collector {
         return retained(base, store, needed, next);
     }
 
-    private void deleteWal(TimelineBase base, Needed needed) throws IOException {
-        new WalArchive(objects, base.timeline(), base.segmentSize(), parallel).deleteBefore(needed.walFrom());
+    /** Keeps all manifests, and deletes the layers and the WAL that neither they nor a pin need. */
+    public void collectUnneeded(TimelineId timeline) throws IOException {
+        SnapshotStore store = new SnapshotStore(objects, timeline);
+        Needed needed = snapshots.deleteLayers(store, new NextCollection(clock.millis(), grace));
+        if (needed.isKnown()) {
+            deleteWal(timeline, needed.manifests().readable().getFirst().segmentSize(), needed);
+            release(timeline, store.foreign(needed.objects()));
+        }
+    }
+
+    private void deleteWal(TimelineId timeline, int segmentSize, Needed needed) throws IOException {
+        new WalArchive(objects, timeline, segmentSize, parallel).deleteBefore(needed.walFrom());
         if (!needed.onImage()) {
             Lsn oldest = needed.manifests().readable().getFirst().end();
-            summaries(base.timeline())
+            summaries(timeline)
                     .deleteBefore(
                             Lsn.min(oldest, needed.pinned().pin().walFrom().orElse(oldest)));
         }

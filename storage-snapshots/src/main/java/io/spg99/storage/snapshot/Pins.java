@@ -8,6 +8,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -261,6 +262,32 @@ public final class Pins {
      */
     public void restore(TimelineId child, TimelineId parent, Set<String> needed) throws IOException {
         put(child, parent, 0, new Pin(needed, Optional.empty()));
+        limit(child, parent, needed);
+    }
+
+    /** Returns true if the child's pin can be read and keeps all these objects. */
+    public boolean keeps(TimelineId child, TimelineId parent, Set<String> objectKeys) throws IOException {
+        return keptBy(keysOf(child, parent)).containsAll(objectKeys);
+    }
+
+    private Set<String> keptBy(Keys keys) throws IOException {
+        return keys.seals().isEmpty()
+                ? Set.of()
+                : readUnlessDamaged(keys).map(Pin::objects).orElse(Set.of());
+    }
+
+    /** Makes a pin keep more objects. Only a copy of a bucket does that, in which no collector runs meanwhile. */
+    public void widen(TimelineId child, TimelineId parent, Set<String> more) throws IOException {
+        Keys before = keysOf(child, parent);
+        Set<String> needed = new HashSet<>(keptBy(before));
+        needed.addAll(more);
+        put(child, parent, UUID.randomUUID().getLeastSignificantBits(), new Pin(needed, Optional.empty()));
+        for (String key : before.seals()) {
+            objects.delete(key);
+        }
+        for (String key : before.limits().reversed()) {
+            objects.delete(key);
+        }
         limit(child, parent, needed);
     }
 

@@ -5,6 +5,8 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -34,6 +36,26 @@ public final class StoredLayer {
         return manifest.layers().stream()
                 .map(layer -> new StoredLayer(objects, store.indexOf(layer)))
                 .toList();
+    }
+
+    /** Reads a whole object without a manifest. Returns false if it is damaged, or is no layer. */
+    public static boolean isIntact(ObjectStore objects, String key, long bytes) throws IOException {
+        if (bytes < LayerFormat.HEADER + LayerFormat.FOOTER) {
+            return false;
+        }
+        ByteBuffer footer = ByteBuffer.wrap(objects.read(key, bytes - LayerFormat.FOOTER, LayerFormat.FOOTER))
+                .order(ByteOrder.LITTLE_ENDIAN);
+        int blocks = footer.getInt();
+        if (footer.getInt(LayerFormat.FOOTER - Integer.BYTES) != LayerFormat.MAGIC
+                || blocks <= 0
+                || blocks > LayerFormat.MOST_BLOCKS
+                || LayerFormat.tail(blocks) > bytes - LayerFormat.HEADER) {
+            return false;
+        }
+        TimelineId owner = new TimelineId(key.split("/", -1)[1]);
+        return new StoredLayer(objects, new LayerIndex.Source(key, owner, blocks, bytes))
+                .check(true)
+                .isEmpty();
     }
 
     public String key() {

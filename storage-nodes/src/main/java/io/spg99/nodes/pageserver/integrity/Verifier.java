@@ -26,6 +26,7 @@ public final class Verifier {
     private final boolean readsAll;
     private final Duration settling;
     private final Set<String> intact = ConcurrentHashMap.newKeySet();
+    private boolean allowsGaps;
     private int objects;
     private List<Finding.Remedy> improvements = List.of();
 
@@ -46,6 +47,15 @@ public final class Verifier {
         this.owner = owner;
         this.timelines = timelines;
         this.readsAll = readsAll;
+    }
+
+    /**
+     * Accepts WAL that is missing before the newest snapshot. A copy of a bucket lacks what the source has written and
+     * deleted between two passes.
+     */
+    public Verifier allowingGaps(boolean allowed) {
+        allowsGaps = allowed;
+        return this;
     }
 
     /** Returns the damage, the worst first. */
@@ -79,7 +89,7 @@ public final class Verifier {
             boolean current = timeline.id().equals(timelines.getFirst().id());
             List<ManifestHeads.Head> manifests = new ManifestCheck(pass, timeline, current).run();
             layers.add(timeline, manifests);
-            new WalCheck(pass, timeline, current, manifests).run();
+            new WalCheck(pass, timeline, current, manifests).run(allowsGaps);
             new CommitsCheck(pass, timeline, manifests).run();
             new AncestryCheck(pass, timeline, owner).run();
             StartFilesCheck.image(pass, timeline.image());

@@ -48,7 +48,8 @@ final class WalCheck {
         this.archive = new ArchiveInventory(pass.bucket(), base);
     }
 
-    void run() throws IOException {
+    /** @param allowsGaps before the WAL of the newest manifest */
+    void run(boolean allowsGaps) throws IOException {
         Optional<WalHistory> lineage = lineage();
         if (lineage.isEmpty()) {
             return;
@@ -59,6 +60,11 @@ final class WalCheck {
                 ? timeline.walEnd()
                 : Lsn.max(timeline.walEnd(), manifests.getLast().end());
         for (Entry gap : archive.missing(end)) {
+            if (allowsGaps
+                    && !manifests.isEmpty()
+                    && !gap.to().isAfter(manifests.getLast().walStart())) {
+                continue;
+            }
             if (gap.to().isAfter(needed)) {
                 report(gap, ObjectFormats.MISSING);
             } else if (!gap.from().isAfter(archive.begin())) {

@@ -1,0 +1,58 @@
+package io.spg99.cluster.health;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.spg99.cluster.files.LastCopyFile;
+import io.spg99.lifecycle.http.Health.Kind;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Judges the last good copy of the bucket. A platform that was never copied has no fault and no series. */
+final class BackupCopyAge {
+
+    /** @param node the one whose data directory has the time */
+    record Copy(String node, Instant beganAt) {
+
+        long ageSeconds(Instant now) {
+            return Math.max(0, Duration.between(beganAt, now).toSeconds());
+        }
+    }
+
+    private final LabelledGauges gauge;
+    private final Duration limit;
+
+    BackupCopyAge(MeterRegistry meters, Duration limit) {
+        this.limit = limit;
+        this.gauge = new LabelledGauges(MultiGauge.builder("spg99.backup.copy.age.seconds")
+                .description("The time since the last good pass of 'spg99 backup copy' began")
+                .register(meters));
+    }
+
+    static Optional<Copy> newest(Stream<NodeReport> reports) {
+        return reports.filter(report -> report.backupCopyAt() != null)
+                .map(report -> new Copy(report.name(), Objects.requireNonNull(report.backupCopyAt())))
+                .max(Comparator.comparing(Copy::beganAt));
+    }
+
+    /** Sets the metric, and returns a fault if the copy is too old. */
+    Optional<Fault> judge(Optional<Copy> newest, Instant now) {
+        gauge.set(newest.map(copy -> Map.of(Tags.empty(), copy.ageSeconds(now))).orElse(Map.of()));
+        return newest.filter(copy -> copy.beganAt().plus(limit).isBefore(now))
+                .map(copy -> new Fault(
+                        Kind.BACKUP_COPY,
+                        copy.node(),
+                        "",
+                        "the last good copy of the bucket is from "
+                                + copy.beganAt().truncatedTo(ChronoUnit.SECONDS),
+                        ("run 'spg99 backup copy' on %s, and read its output; if you no longer make copies, delete %s"
+                                        + " from the data directory there")
+                                .formatted(copy.node(), LastCopyFile.NAME)));
+    }
+}

@@ -1,0 +1,71 @@
+package io.spg99.storage.backup;
+
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Deletes from the copy what the source gave up some days ago. It deletes only manifests and whole timelines. The
+ * platform's collector finds the layers and the WAL that nothing needs any more, and writes the markers and the pins.
+ * So an object that the source has merely lost stays in the copy. All methods block.
+ */
+final class DelayedDeletion {
+
+    private final Transfers transfers;
+    private final ObjectStore target;
+    private final Instant dueUpTo;
+    private final Collector collector;
+
+    DelayedDeletion(Transfers transfers, Duration delay, Clock clock) {
+        this.transfers = transfers;
+        this.target = transfers.target();
+        this.dueUpTo = clock.instant().minus(delay);
+        this.collector = new Collector(target, delay, clock, () -> true, transfers.parallel());
+    }
+
+    boolean isDue(CopyNotes notes) {
+        return !notes.goneBy(dueUpTo).isEmpty();
+    }
+
+    /** @param unused the catalog in the copy proves that no database uses the timeline */
+    void apply(TimelineId timeline, boolean unused) throws IOException {
+        transfers.guard().check();
+        CopyNotes notes = CopyNotes.read(target, timeline.value());
+        List<String> due = notes.goneBy(dueUpTo);
+        if (due.contains(TimelineCopy.prefix(timeline))) {
+            if (unused) {
+                collector.delete(timeline);
+            }
+            return;
+        }
+        SnapshotStore snapshots = new SnapshotStore(target, timeline);
+        for (String key : due) {
+            if (key.equals(TimelineCopy.trimmed(timeline))) {
+                target.putIfAbsent(key, new byte[0]);
+            } else if (key.startsWith(snapshots.manifests())) {
+                String name = key.substring(snapshots.manifests().length());
+                target.delete(snapshots.copies() + name);
+                target.delete(key);
+                target.delete(snapshots.anchors() + name);
+            }
+        }
+        collector.collectUnneeded(timeline);
+        Map<String, Instant> left = new TreeMap<>(notes.gone());
+        due.forEach(left::remove);
+        transfers.save(timeline.value(), notes, new CopyNotes(notes.versions(), left));
+    }
+
+    /** Completes the deletions that a killed pass has begun, and removes their markers. */
+    void sweep() throws IOException {
+        transfers.guard().check();
+        collector.sweep();
+    }
+}

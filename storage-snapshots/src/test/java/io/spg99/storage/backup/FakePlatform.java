@@ -1,0 +1,242 @@
+package io.spg99.storage.backup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.spg99.storage.backup.CopyPass.Checked;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.retention.ArchiveEnd;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.Layer;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Writes a bucket with the platform's own classes, and remembers what its catalog has said at each LSN. */
+final class FakePlatform {
+
+    static final int SEGMENT = 1 << 20;
+    static final TimelineBase CATALOG = base(0);
+    static final String SYSTEM = "system/" + CATALOG.timeline() + "/";
+
+    /** @param end the database has acknowledged its commits up to here */
+    record Database(TimelineBase base, Lsn end) {}
+
+    final WatchedStore bucket = new WatchedStore();
+
+    private final Map<String, Database> databases = new TreeMap<>();
+    private final Map<Lsn, Map<String, Database>> catalogs = new HashMap<>();
+    private Instant now = Instant.parse("2030-01-01T00:00:00Z");
+    private Lsn catalogEnd = CATALOG.end();
+    private int names;
+
+    private final InstantSource time = () -> now;
+    final Clock clock = time.withZone(ZoneOffset.UTC);
+
+    FakePlatform() throws IOException {
+        for (String key : List.of(SYSTEM + "begin", SYSTEM + "begin.copy", "images/image.json")) {
+            bucket.putIfAbsent(key, "first".getBytes(US_ASCII));
+        }
+        bucket.putIfAbsent(SYSTEM + "created", new byte[0]);
+        commitCatalog();
+    }
+
+    static TimelineBase base(int number) {
+        return new TimelineBase(new TimelineId("%032x".formatted(number)), 1, SEGMENT, new Lsn(SEGMENT), new byte[8]);
+    }
+
+    void pass(Duration duration) {
+        now = now.plus(duration);
+    }
+
+    Database database(String name) {
+        return Objects.requireNonNull(databases.get(name));
+    }
+
+    Map<String, Database> databases() {
+        return Map.copyOf(databases);
+    }
+
+    SnapshotStore snapshots(String name) {
+        return new SnapshotStore(bucket, database(name).base().timeline());
+    }
+
+    private void commitCatalog() throws IOException {
+        catalogEnd = catalogEnd.plus(1000);
+        catalogs.put(catalogEnd, databases());
+        archive(CATALOG, catalogEnd);
+    }
+
+    private void archive(TimelineBase base, Lsn end) throws IOException {
+        new WalArchive(bucket, base.timeline(), SEGMENT, 1)
+                .store(
+                        base,
+                        base.history().append(2, base.end()),
+                        end,
+                        true,
+                        (from, to, sink) -> sink.accept(from, ByteBuffer.allocate((int) to.minus(from))));
+    }
+
+    void create(String name) throws IOException {
+        TimelineBase base = base(++names);
+        databases.put(name, new Database(base, base.end()));
+        commitCatalog();
+    }
+
+    /** Writes a segment of WAL, a snapshot that shares no layer with the one before, and a little more WAL. */
+    void write(String name) throws IOException {
+        Database database = database(name);
+        Lsn end = database.end().plus(SEGMENT);
+        archive(database.base(), end);
+        pass(Duration.ofSeconds(1));
+        Layer layer = new Layer("%012X-%016X".formatted(now.toEpochMilli(), ++names), 1, 100);
+        bucket.putIfAbsent(snapshots(name).layers() + layer.name(), new byte[100]);
+        snapshots(name).publish(manifest(database.base(), 2, end, List.of(layer)));
+        archive(database.base(), end.plus(100));
+        databases.put(name, new Database(database.base(), end.plus(100)));
+        commitCatalog();
+    }
+
+    private Manifest manifest(TimelineBase base, int generation, Lsn end, List<Layer> layers) {
+        return new Manifest(
+                base.timeline(),
+                1,
+                SEGMENT,
+                "image",
+                generation,
+                end,
+                end,
+                now.toEpochMilli(),
+                layers,
+                List.of(),
+                List.of());
+    }
+
+    /** Also stands for a restore, if the name exists. */
+    void branch(String parent, String name) throws IOException {
+        Manifest source = snapshots(parent).newest().orElseThrow();
+        TimelineBase base = base(++names);
+        Pins pins = new Pins(bucket);
+        pins.pin(base.timeline(), source, names);
+        Manifest first =
+                manifest(base, 1, base.end(), source.sharedWith(base.timeline()).layers());
+        Sealed sealed = new Sealed("image", base, Lsn.ZERO, Optional.empty(), List.of(), 0);
+        new Origin(sealed, source.timeline(), new TimelineOwner(name, "tenant", name), now, first).putOrRead(bucket);
+        new SnapshotStore(bucket, base.timeline()).publishFirst(first);
+        pins.narrow(source.timeline(), first);
+        Database former = databases.put(name, new Database(base, base.end()));
+        commitCatalog();
+        if (former != null) {
+            collector().delete(former.base().timeline());
+        }
+    }
+
+    void delete(String name) throws IOException {
+        Database database = database(name);
+        databases.remove(name);
+        commitCatalog();
+        collector().delete(database.base().timeline());
+    }
+
+    /** Leaves only the newest snapshot and its WAL. */
+    void expire(String name) throws IOException {
+        pass(Duration.ofSeconds(1));
+        collector().collect(database(name).base(), now);
+    }
+
+    private Collector collector() {
+        return new Collector(bucket, Duration.ZERO, clock, () -> true, 1);
+    }
+
+    /** Returns what a recovery from a copy would find in its catalog; empty if it would find no platform. */
+    Optional<Map<String, Database>> catalogIn(ObjectStore copy) throws IOException {
+        if (!copy.exists(SYSTEM + "begin") && !copy.exists(SYSTEM + "begin.copy")) {
+            return Optional.empty();
+        }
+        Lsn end =
+                new CopyRecords(copy).lastPass(CATALOG.timeline()).orElseThrow().catalogEnd();
+        replay(copy, CATALOG, end);
+        return Optional.of(Objects.requireNonNull(catalogs.get(end)));
+    }
+
+    /** Stands for the check of a recovery. */
+    Checked check(ObjectStore copy) throws IOException {
+        List<String> problems = new ArrayList<>();
+        Set<String> lost = new HashSet<>();
+        Set<String> recoverable = new HashSet<>();
+        Set<TimelineId> inUse = new HashSet<>();
+        for (Map.Entry<String, Database> entry : catalogIn(copy).orElseThrow().entrySet()) {
+            TimelineBase base = entry.getValue().base();
+            inUse.add(base.timeline());
+            try {
+                if (!new Pins(copy).isDeleted(base.timeline())) {
+                    replay(
+                            copy,
+                            base,
+                            Lsn.max(
+                                    entry.getValue().end(),
+                                    ArchiveEnd.of(copy, base).end()));
+                }
+                recoverable.add(entry.getKey());
+            } catch (IOException e) {
+                problems.add(entry.getKey() + ": " + e.getMessage());
+                lost.add(entry.getKey());
+            }
+        }
+        return new Checked(problems, lost, recoverable, inUse);
+    }
+
+    /** Throws unless each manifest in the copy has its layers and its own WAL. */
+    void readAllSnapshots(ObjectStore copy) throws IOException {
+        for (String id : copy.listDirectories("timelines/")) {
+            TimelineBase base = base(Integer.parseInt(id, 16));
+            if (!new Pins(copy).isDeleted(base.timeline())) {
+                for (String name : new SnapshotStore(copy, base.timeline()).names()) {
+                    replay(copy, base, SnapshotStore.endOf(name));
+                }
+            }
+        }
+    }
+
+    private void replay(ObjectStore copy, TimelineBase base, Lsn end) throws IOException {
+        SnapshotStore snapshots = new SnapshotStore(copy, base.timeline());
+        Optional<Manifest> start = snapshots.newestUpTo(end);
+        boolean sealed = !new Pins(bucket).parentsOf(base.timeline()).isEmpty();
+        if (start.isEmpty() && (sealed || !new Pins(copy).beginsOnImage(base.timeline()))) {
+            throw new IOException("it has no snapshot");
+        }
+        for (StoredObject object : start.map(snapshots::objectsOf).orElse(List.of())) {
+            copy.read(object.key(), object.bytes() - 1, 1);
+        }
+        new WalArchive(copy, base.timeline(), SEGMENT, 1)
+                .read(
+                        base,
+                        ArchiveEnd.of(copy, base).history(),
+                        start.map(Manifest::walStart).orElse(base.start()),
+                        end,
+                        (at, bytes) -> {});
+    }
+}

@@ -17,6 +17,10 @@ objectStorage:
   # The URL of the S3 service. Empty: Amazon S3.
   endpoint: ""
   prefix: ""
+  # Server-side encryption: sse-s3 or sse-kms. Empty: the bucket's default.
+  encryption: ""
+  # The key for sse-kms. Empty: the server's default key.
+  kmsKeyId: ""
   # A Secret with SPG99_S3_ACCESS_KEY and SPG99_S3_SECRET_KEY. Only compute pods, Pageservers and the Job get it.
   # Empty: they look where the AWS tools look. A metadata or pod identity service needs networkPolicy.computeEgress.
   existingSecret: ""

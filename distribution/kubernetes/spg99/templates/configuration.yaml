@@ -24,10 +24,13 @@ data:
       gateway.public = {{ toJson .Values.gateway.public }}
       tls.extra-names = {{ concat $names .Values.tls.extraNames | uniq | toJson }}
       object-storage.kind = s3
-      {{- range $name := list "bucket" "region" "endpoint" "prefix" }}
+      {{- range $name := list "bucket" "region" "endpoint" "prefix" "encryption" }}
       {{- with get $.Values.objectStorage $name }}
       object-storage.s3.{{ $name }} = {{ toJson . }}
       {{- end }}
+      {{- end }}
+      {{- with .Values.objectStorage.kmsKeyId }}
+      object-storage.s3.kms-key-id = {{ toJson . }}
       {{- end }}
     }
     {{- .Values.settings | nindent 4 }}

@@ -62,7 +62,8 @@ public record Fallback(Optional<Manifest> start, List<String> skipped, Set<Strin
             return Optional.empty();
         }
         Lsn from = Lsn.max(base.end(), start.map(Manifest::walStart).orElse(Lsn.ZERO));
-        Lsn end = new WalArchive(objects, base.timeline(), base.segmentSize()).endFrom(from);
+        // The simulation needs all requests in the caller's thread.
+        Lsn end = new WalArchive(objects, base.timeline(), base.segmentSize(), 1).endFrom(from);
         return end.isBefore(chosen.end()) ? Optional.empty() : Optional.of(new Fallback(start, skipped, missing));
     }
 

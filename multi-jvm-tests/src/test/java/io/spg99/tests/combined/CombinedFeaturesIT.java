@@ -31,10 +31,10 @@ class CombinedFeaturesIT {
     private static final String STEPS = "spg99.combined.steps";
 
     /** The fixed seeds begin with combinations that have failed before. */
-    private static final List<List<Step>> OPENINGS = List.of(
+    static final List<List<Step>> OPENINGS = List.of(
             List.of(Step.MASK, Step.RESTORE_TABLE, Step.RESTORE), List.of(Step.CONSUME_SLOT, Step.CHANGE_BUILD));
 
-    private static final int FIXED_LENGTH = 15;
+    static final int FIXED_LENGTH = 15;
     static final int LENGTH = 25;
 
     /** Twice as many seeds as all pairs need. More would only repeat a step that always fails. */

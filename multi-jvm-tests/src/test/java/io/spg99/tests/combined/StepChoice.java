@@ -32,7 +32,10 @@ final class StepChoice {
                             Comparator.<Step>comparingInt(step -> after[index(step)])
                                     .thenComparingInt(step -> Arrays.stream(planned[index(step)])
                                             .min()
-                                            .orElseThrow()));
+                                            .orElseThrow())
+                                    // A short run should take every step before it repeats one.
+                                    .thenComparingInt(step ->
+                                            Arrays.stream(planned[index(step)]).sum()));
             after[index(next)]++;
             plan.add(next);
         }

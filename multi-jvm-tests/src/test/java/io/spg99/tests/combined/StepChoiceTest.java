@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Seed;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class StepChoiceTest {
@@ -28,12 +31,28 @@ class StepChoiceTest {
         assertFalse(choice.hasCoveredAll());
 
         for (long seed = 0; seed < CombinedFeaturesIT.MOST_SEEDS; seed++) {
-            List<Step> plan = choice.plan(seed, List.of(), CombinedFeaturesIT.LENGTH);
-            for (int i = 1; i < plan.size(); i++) {
-                choice.passed(plan.get(i - 1), plan.get(i));
-            }
+            pass(choice.plan(seed, List.of(), CombinedFeaturesIT.LENGTH));
         }
 
         assertTrue(choice.hasCoveredAll(), choice::coverage);
+    }
+
+    @Test
+    void givenTheFixedSeedsOfCi_whenTheirStepsPass_thenEveryStepWasTaken() {
+        Set<Step> taken = EnumSet.noneOf(Step.class);
+        long seed = Seed.get();
+
+        for (List<Step> opening : CombinedFeaturesIT.OPENINGS) {
+            taken.addAll(pass(choice.plan(seed++, opening, CombinedFeaturesIT.FIXED_LENGTH)));
+        }
+
+        assertEquals(EnumSet.allOf(Step.class), taken);
+    }
+
+    private List<Step> pass(List<Step> plan) {
+        for (int i = 1; i < plan.size(); i++) {
+            choice.passed(plan.get(i - 1), plan.get(i));
+        }
+        return plan;
     }
 }

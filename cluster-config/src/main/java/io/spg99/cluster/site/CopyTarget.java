@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What {@code --to} names: a directory, or a bucket that {@code spg99.backup.s3} describes. */
 public final class CopyTarget implements BackupCopy.Target {
@@ -26,6 +27,9 @@ public final class CopyTarget implements BackupCopy.Target {
     private static final String BACKUP = "spg99.backup.s3";
 
     private static final Pattern BUCKET = Pattern.compile("s3://([a-z0-9._-]+)((?:/[A-Za-z0-9_-][A-Za-z0-9._-]*)*)/?");
+
+    /** A mistyped URL, another tool's remote path, or a home directory that the shell has not expanded. */
+    private static final Pattern NOT_A_DIRECTORY = Pattern.compile("(?is).*://.*|[^/]*:.*|s3//.*|~.*");
 
     private final String name;
     private final Config settings;
@@ -41,21 +45,22 @@ public final class CopyTarget implements BackupCopy.Target {
     public static CopyTarget of(Site source, String to) throws IOException {
         Path objects = DataDirectory.objects(source.data());
         Optional<S3Settings> bucket = ObjectStorage.bucket(source.settings());
-        if (!to.contains("://")) {
+        if (!NOT_A_DIRECTORY.matcher(to).matches()) {
             Path directory = real(Path.of(to));
             if (Files.exists(directory) && !Files.isDirectory(directory)) {
                 throw new UserError("%s is not a directory".formatted(directory));
             }
             requireApart(bucket.isEmpty()
                     && (directory.startsWith(real(objects)) || real(objects).startsWith(directory)));
+            requireNoForeignFile(directory);
             return new CopyTarget(
                     directory.toString(), ConfigFactory.parseMap(Map.of(STORAGE + ".kind", "local")), directory);
         }
         Matcher parts = BUCKET.matcher(to);
         if (!parts.matches()) {
             // The text is not repeated, because it may contain a password.
-            throw new UserError("--to must be a directory or s3://BUCKET/PREFIX. The endpoint and the credentials are"
-                    + " settings under " + BACKUP);
+            throw new UserError("--to must be s3://BUCKET/PREFIX or a directory of this machine, such as /mnt/backup or"
+                    + " ./backup. The endpoint and the credentials are settings under " + BACKUP);
         }
         Config settings = ConfigFactory.parseMap(Map.of(
                         STORAGE + ".kind", "s3",
@@ -65,6 +70,18 @@ public final class CopyTarget implements BackupCopy.Target {
         S3Settings target = validated(settings);
         requireApart(bucket.filter(first -> overlap(first, target)).isPresent());
         return new CopyTarget(to, settings, objects);
+    }
+
+    /** The pass refuses foreign directories, but it does not see files at the top, where no object lies. */
+    private static void requireNoForeignFile(Path directory) throws IOException {
+        if (!Files.isDirectory(directory) || Files.isDirectory(directory.resolve("backup/platform"))) {
+            return;
+        }
+        try (Stream<Path> entries = Files.list(directory)) {
+            if (!entries.allMatch(Files::isDirectory)) {
+                throw new UserError("%s is neither empty nor a copy: name an empty directory".formatted(directory));
+            }
+        }
     }
 
     private static S3Settings validated(Config settings) {

@@ -53,6 +53,18 @@ class BackupCopyTest {
     }
 
     @Test
+    void givenAMistypedBucketOrADirectoryWithFiles_thenItIsRefused() throws IOException {
+        Site site = site("");
+        for (String target : List.of("s3:/second/x", "S3:second", "s3//second", "root@db2:/backup", "~/backup")) {
+            assertRefused("s3://BUCKET/PREFIX", () -> CopyTarget.of(site, target));
+        }
+        Path used = Files.createDirectory(directory.resolve("12:30"));
+        assertEquals(used.toString(), CopyTarget.of(site, used.toString()).name());
+        Files.createFile(used.resolve("notes"));
+        assertRefused("neither empty nor a copy", () -> CopyTarget.of(site, used.toString()));
+    }
+
+    @Test
     void givenABucket_thenItMustBeApartFromTheSourceAndHaveValidSettingsOfItsOwn() throws IOException {
         String source = """
                 spg99.object-storage { kind = s3, s3 { endpoint = "http://127.0.0.1:1", bucket = first, prefix = a/b } }

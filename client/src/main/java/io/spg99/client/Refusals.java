@@ -69,7 +69,7 @@ final class Refusals {
             return "there is no tenant '%s': 'spg99 tenant list' lists the tenants".formatted(parts.get(3));
         }
         if (message.startsWith("there is no such database") && parts.size() > 5) {
-            return "there is no database '%s/%s': 'spg99 db list %s' lists the tenant's databases"
+            return "there is no database '%s/%s': 'spg99 db list %s' lists the tenant's databases, and with --deleted the deleted ones"
                     .formatted(parts.get(3), parts.get(5), parts.get(3));
         }
         if (message.startsWith("there is no such API key") && parts.size() > 3) {

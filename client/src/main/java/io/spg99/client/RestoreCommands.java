@@ -103,7 +103,9 @@ final class RestoreCommands {
         DatabaseName parent =
                 new DatabaseName(name.tenant(), database.get("parent").text());
         if (isDeleted(call, parent, database.get("parent_id"))) {
-            throw Failure.failed("%s cannot be reset, because its parent %s was deleted".formatted(name, parent));
+            throw Failure.failed(
+                    "%s cannot be reset, because its parent %s was deleted: 'spg99 db undelete' brings it back if it is still kept"
+                            .formatted(name, parent));
         }
         Moment moment = Moment.of(call);
         Json body = Json.object().with("from", BranchCommands.from(call, parent, moment));

@@ -88,6 +88,10 @@ final class TenantCommands {
         call.output()
                 .one(call.api().call("DELETE", Api.query(path(call), "cascade", cascade, "purge", purge), Json.NULL));
         FollowCommands.sayWhatRemains(call, databases);
+        if (purge.isEmpty() && !databases.isEmpty()) {
+            call.caller()
+                    .say("'spg99 db list --deleted' shows which of its databases can be undeleted, and until when.");
+        }
     }
 
     private static void rotate(Call call) {

@@ -179,7 +179,7 @@ class CommandsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             db show acme/shp | /v2/tenants/acme/dbs/shp | 404 | there is no such database: GET …/dbs | \
-            there is no database 'acme/shp': 'spg99 db list acme' lists the tenant's databases
+            there is no database 'acme/shp': 'spg99 db list acme' lists the tenant's databases, and with --deleted the deleted ones
             db create acne/x | /v2/tenants/acne/dbs | 404 | there is no such tenant: GET /v2/tenants lists those | \
             there is no tenant 'acne': 'spg99 tenant list' lists the tenants
             key revoke ci | /v2/keys/ci | 404 | there is no such API key: GET /v2/keys lists those there are | \

@@ -58,6 +58,7 @@ class ConsoleSourcesTest {
                 "words-charts.js",
                 "words-cluster.js",
                 "words-data.js",
+                "words-deleting.js",
                 "words-replication.js",
                 "words-groups.js",
                 "words-history.js",

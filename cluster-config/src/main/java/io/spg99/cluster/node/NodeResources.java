@@ -3,7 +3,6 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.spg99.cluster.health.NodeReport;
 import io.spg99.cluster.health.RequestOutcomes;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
@@ -114,7 +113,7 @@ final class NodeResources implements AutoCloseable {
         resources.add(builds);
         builds.watch();
         int abi = Computes.requireConfinement(config, builds.standard());
-        Gauge.builder(NodeReport.LANDLOCK_GAUGE, () -> abi)
+        Gauge.builder("spg99.confinement.landlock.abi", () -> abi)
                 .description(
                         "The Landlock ABI that confines this node's PostgreSQL servers; 0 if they are not confined")
                 .register(meters);

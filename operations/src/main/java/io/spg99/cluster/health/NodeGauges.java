@@ -52,7 +52,7 @@ final class NodeGauges {
 
     @Nullable
     Integer landlockAbi() {
-        Gauge abi = meters.find(NodeReport.LANDLOCK_GAUGE).gauge();
+        Gauge abi = meters.find("spg99.confinement.landlock.abi").gauge();
         return abi == null ? null : Integer.valueOf((int) abi.value());
     }
 

@@ -32,9 +32,6 @@ public record NodeReport(
         Set<String> builds,
         @Nullable Integer landlockAbi,
         @Nullable Instant backupCopyAt) {
-    /** A node that runs PostgreSQL registers this gauge, and its reports have the value. */
-    public static final String LANDLOCK_GAUGE = "spg99.confinement.landlock.abi";
-
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
     }

@@ -43,6 +43,9 @@ class MachineFaultsIT {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         MachineCluster started = MachineCluster.start(DevProcess.temporaryDirectory(), MachineCluster.PATIENT);
         cluster = Optional.of(started);
+        // On a slow machine, nodes that have just started can still miss each other's heartbeats.
+        HealthyCluster.await(
+                started::awaitAllReady, List.of(started.api(1), started.api(2), started.api(3)), MachineCluster.ALL);
         JsonNode tenant =
                 started.api(1).post("/v2/tenants", "{\"name\": \"bank\"}").body();
         losses = new MachineLosses(started, tenant);

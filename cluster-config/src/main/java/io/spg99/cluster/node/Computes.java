@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
+import io.spg99.compute.capacity.CapacityMetrics;
+import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
 import io.spg99.compute.generation.Profile;
@@ -159,6 +161,10 @@ public final class Computes {
                         .withExtensions(config.getStringList("spg99.compute.extensions")),
                 Confinement.of(config));
         resources.addFirst(compute);
+        CapacitySettings capacity = CapacitySettings.from(config, member.roles().contains(Role.PAGESERVER));
+        LOG.info("PostgreSQL servers may use {} MiB of memory on this node", capacity.size() >> 20);
+        compute.memory().use(capacity);
+        CapacityMetrics.register(compute.memory(), meters);
         compute.sweep();
         if (binaries.isInstalled()) {
             requireWorking(images, compute);

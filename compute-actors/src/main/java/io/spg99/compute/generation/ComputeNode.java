@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.sibling.RequestFiles;
@@ -46,6 +48,7 @@ public class ComputeNode implements AutoCloseable {
     private final StartQueue deferredTasks =
             new StartQueue(Math.max(1, Runtime.getRuntime().availableProcessors() / 4));
 
+    private final MemoryLedger ledger;
     private final TlsFiles tlsFiles;
     private final ServerLogs logs;
     private final PostgresLauncher launcher;
@@ -96,6 +99,7 @@ public class ComputeNode implements AutoCloseable {
         this.clock = clock;
         this.settings = settings;
         this.startQueue = new StartQueue(settings.startsAtOnce());
+        this.ledger = new MemoryLedger(clock);
         requireReachable(user, binaries.home());
         requireReachable(user, runDirectory.root());
         if (!Files.isDirectory(runDirectory.tls())) {
@@ -158,6 +162,8 @@ public class ComputeNode implements AutoCloseable {
         this.isOwnServer =
                 address -> OwnAddresses.isOwn(address.getAddress()) && runDirectory.hasServerAt(address.getPort());
         tlsFiles.follow();
+        ledger.request(settings.spareProfile().need(), Urgency.ALWAYS, clock.instant())
+                .rests();
         if (guard.isEmpty()) {
             LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
                     + " while it waits for the quorum becomes visible before it is durable,"
@@ -229,6 +235,11 @@ public class ComputeNode implements AutoCloseable {
     /** Returns a port that is free now. Another process can take it before the server does. */
     int freePort() throws IOException {
         return FreePort.on(InetAddress.getByName(settings.listenHost()), settings.ports());
+    }
+
+    /** Admits every server until it is given settings. */
+    public MemoryLedger memory() {
+        return ledger;
     }
 
     public Executor blocking() {

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.capacity.Need;
 import java.time.Duration;
 
 /**
@@ -57,6 +58,10 @@ public record Profile(
                 config.getDuration("checkpoint-timeout"),
                 megabytes(config, "cache-limit"),
                 megabytes(config, "temp-file-limit"));
+    }
+
+    public Need need() {
+        return new Need((long) memoryMb << 20, (long) sharedBuffersMb << 20);
     }
 
     long cacheLimitBytes() {

@@ -1,0 +1,125 @@
+package io.spg99.compute.capacity;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** One server's entry in the {@link MemoryLedger}, whose lock guards it. Any thread may call the public methods. */
+public final class Charge {
+
+    /** A server is sampled each second at first, and its charge follows the samples from this one on. */
+    private static final int FIRST_COUNTED_SAMPLE = 3;
+
+    /** A database that has not begun to stop this long after it was asked to is in use again. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
+
+    private final MemoryLedger ledger;
+    final Need need;
+    final Urgency urgency;
+    final Instant since;
+    private final CompletableFuture<Void> admission = new CompletableFuture<>();
+
+    private int samples;
+    private long ownBytes;
+    private boolean ending;
+
+    /** Present for a tenant's writer. */
+    private Optional<Relief> relief = Optional.empty();
+
+    /** Empty if the database must not be stopped early. */
+    private Optional<Instant> lastUsed = Optional.empty();
+
+    private Instant askedToSleep = Instant.MIN;
+    private Instant askedToMove = Instant.MIN;
+
+    Charge(MemoryLedger ledger, Need need, Urgency urgency, Instant since) {
+        this.ledger = ledger;
+        this.need = need;
+        this.urgency = urgency;
+        this.since = since;
+    }
+
+    /** Completes when the server may start. Its dependents run with the ledger's lock held, and must not block. */
+    public CompletableFuture<Void> admission() {
+        return admission;
+    }
+
+    /** @param bytes what the server's processes use beside {@code shared_buffers} */
+    public void measured(long bytes) {
+        ledger.change(() -> {
+            samples = Math.min(samples + 1, FIRST_COUNTED_SAMPLE);
+            ownBytes = bytes;
+        });
+    }
+
+    /** Charges only {@code shared_buffers}, for a server that waits and so cannot grow. */
+    public void rests() {
+        ledger.change(() -> samples = FIRST_COUNTED_SAMPLE);
+    }
+
+    /** The server has become the writer of a tenant's database. */
+    public void serves(Relief offered) {
+        ledger.change(() -> relief = Optional.of(offered));
+    }
+
+    /** @param when empty if the database must not be stopped early */
+    public void lastUsed(Optional<Instant> when) {
+        ledger.change(() -> lastUsed = when);
+    }
+
+    /** The server is stopping, so the node need not stop another one to get this memory. */
+    public void ends() {
+        ledger.change(() -> ending = true);
+    }
+
+    /** The server's processes have ended, or it no longer waits. It is harmless to call this again. */
+    public void release() {
+        ledger.remove(this);
+    }
+
+    long bytes(CapacitySettings settings) {
+        long expected = expected(settings);
+        return samples < FIRST_COUNTED_SAMPLE ? Math.max(settings.atStart(need), expected) : expected;
+    }
+
+    /** Returns the charge without the surplus of the first seconds, for which no database should be stopped. */
+    long expected(CapacitySettings settings) {
+        long measured = need.shared() + ownBytes;
+        return settings.charge(need, samples < FIRST_COUNTED_SAMPLE ? Math.max(need.least(), measured) : measured);
+    }
+
+    boolean isLeaving(Instant now) {
+        return ending || askedToSleep.isAfter(now.minus(ANSWER_LIMIT));
+    }
+
+    boolean isIdle(CapacitySettings settings, Instant now) {
+        return isMovable(now)
+                && lastUsed.filter(
+                                used -> !used.plus(settings.earlySleepAfter()).isAfter(now))
+                        .isPresent();
+    }
+
+    boolean isMovable(Instant now) {
+        return relief.isPresent() && !isLeaving(now);
+    }
+
+    Instant idleSince() {
+        return lastUsed.orElseThrow();
+    }
+
+    void askToSleep(Instant now) {
+        askedToSleep = now;
+        lastUsed = Optional.of(now);
+        relief.orElseThrow().sleep();
+    }
+
+    Instant askedToMove() {
+        return askedToMove;
+    }
+
+    void askToMove(CapacitySettings settings, Instant now) {
+        askedToMove = now;
+        relief.orElseThrow().move(bytes(settings));
+    }
+}

@@ -1,0 +1,206 @@
+package io.spg99.compute.capacity;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Admits the servers of one node by its memory, and frees memory when the node is full. It is thread-safe and does not
+ * block. It has no timer: it looks again at each change, and servers that wait call {@link #review}.
+ */
+public final class MemoryLedger {
+
+    /** A writer that has not moved within this time is probably kept by its clients, so another one is asked. */
+    private static final Duration MOVE_LIMIT = Duration.ofSeconds(30);
+
+    /** A request for a move is valid for a few seconds. */
+    private static final Duration MOVE_REPEAT = Duration.ofMillis(500);
+
+    private static final Comparator<Charge> ORDER =
+            Comparator.<Charge, Urgency>comparing(charge -> charge.urgency).thenComparing(charge -> charge.since);
+
+    private record Move(Charge writer, Instant until) {}
+
+    private final InstantSource clock;
+    private final Set<Charge> admitted = new LinkedHashSet<>();
+    private final List<Charge> waiting = new ArrayList<>();
+
+    private CapacitySettings settings = CapacitySettings.UNLIMITED;
+    private Optional<Move> move = Optional.empty();
+    private long refusals;
+    private long earlySleeps;
+
+    /** The ledger admits every server until it is given settings. */
+    public MemoryLedger(InstantSource clock) {
+        this.clock = clock;
+    }
+
+    public void use(CapacitySettings chosen) {
+        change(() -> settings = chosen);
+    }
+
+    public synchronized CapacitySettings settings() {
+        return settings;
+    }
+
+    /**
+     * Returns the entry of a new server, which is admitted at once if there is room.
+     *
+     * @param since when the server was first wanted
+     */
+    public Charge request(Need need, Urgency urgency, Instant since) {
+        Charge charge = new Charge(this, need, urgency, since);
+        change(() -> {
+            waiting.add(charge);
+            waiting.sort(ORDER);
+        });
+        return charge;
+    }
+
+    public synchronized Room room() {
+        Instant now = clock.instant();
+        long used = 0;
+        long idle = 0;
+        for (Charge charge : admitted) {
+            used += charge.bytes(settings);
+            idle += charge.isIdle(settings, now) || charge.isLeaving(now) ? charge.bytes(settings) : 0;
+        }
+        long wakes = waiting.stream()
+                .filter(charge -> charge.urgency != Urgency.GROWTH)
+                .count();
+        return new Room(settings.size(), used, idle, (int) wakes);
+    }
+
+    /** Says why a server is not admitted. The text is for the database's owner, so it has no figures of others. */
+    public synchronized String whyNoRoom(Need need) {
+        long bytes = settings.atStart(need);
+        return (bytes > Room.limitOf(settings.size())
+                        ? "its server needs %d MiB of memory to start, which is more than a compute node has"
+                        : "no compute node has the %d MiB of free memory that its server needs to start")
+                .formatted(bytes >> 20);
+    }
+
+    /** Counts a wake that was given up for lack of room. */
+    public synchronized void refused() {
+        refusals++;
+    }
+
+    public synchronized long refusals() {
+        return refusals;
+    }
+
+    /** Returns how often the node has asked an idle database to stop. */
+    public synchronized long earlySleeps() {
+        return earlySleeps;
+    }
+
+    synchronized void change(Runnable update) {
+        update.run();
+        review();
+    }
+
+    void remove(Charge charge) {
+        change(() -> {
+            admitted.remove(charge);
+            waiting.remove(charge);
+        });
+    }
+
+    /** Admits the servers that fit. If others wait, or the servers have outgrown the limit, it frees memory. */
+    public synchronized void review() {
+        Instant now = clock.instant();
+        long outgrown = expected(charge -> !charge.isLeaving(now)) - Room.limitOf(settings.size());
+        long lacking = waiting.isEmpty() ? 0 : admitWaiting(now);
+        long freed = stopIdle(Math.max(outgrown, lacking), now);
+        if (outgrown > freed) {
+            moveOne(now);
+        } else {
+            move = Optional.empty();
+        }
+    }
+
+    /**
+     * Admits in order. A server that would not fit even without the idle databases is passed over, because it would
+     * otherwise keep all smaller ones waiting.
+     *
+     * @return the bytes that must be freed for the others
+     */
+    private long admitWaiting(Instant now) {
+        long used =
+                admitted.stream().mapToLong(charge -> charge.bytes(settings)).sum();
+        long staying = expected(charge -> !charge.isLeaving(now));
+        long idle = expected(charge -> charge.isIdle(settings, now));
+        long lacking = 0;
+        boolean blocked = false;
+        for (Charge next : List.copyOf(waiting)) {
+            long most = ceiling(next.urgency) - next.bytes(settings);
+            if (staying - idle > most) {
+                continue;
+            }
+            blocked |= used > most;
+            if (blocked) {
+                lacking = Math.max(lacking, staying - most);
+            } else {
+                waiting.remove(next);
+                admitted.add(next);
+                used += next.bytes(settings);
+                next.admission().complete(null);
+            }
+            staying += next.expected(settings);
+        }
+        return lacking;
+    }
+
+    private long ceiling(Urgency urgency) {
+        return switch (urgency) {
+            case ALWAYS -> Long.MAX_VALUE;
+            case LOST_WRITER -> settings.size();
+            case WAKE, GROWTH -> Room.limitOf(settings.size());
+        };
+    }
+
+    private long expected(Predicate<Charge> counts) {
+        return admitted.stream()
+                .filter(counts)
+                .mapToLong(charge -> charge.expected(settings))
+                .sum();
+    }
+
+    /** Returns the bytes that the databases have which were asked to stop. */
+    private long stopIdle(long wanted, Instant now) {
+        long freed = 0;
+        while (freed < wanted) {
+            Optional<Charge> longest = admitted.stream()
+                    .filter(charge -> charge.isIdle(settings, now))
+                    .min(Comparator.comparing(Charge::idleSince));
+            if (longest.isEmpty()) {
+                break;
+            }
+            freed += longest.get().expected(settings);
+            earlySleeps++;
+            longest.get().askToSleep(now);
+        }
+        return freed;
+    }
+
+    /** The writers take turns, the largest first. */
+    private void moveOne(Instant now) {
+        move = move.filter(current ->
+                        admitted.contains(current.writer()) && current.until().isAfter(now))
+                .or(() -> admitted.stream()
+                        .filter(charge -> charge.isMovable(now))
+                        .min(Comparator.comparing(Charge::askedToMove)
+                                .thenComparingLong(charge -> -charge.bytes(settings)))
+                        .map(writer -> new Move(writer, now.plus(MOVE_LIMIT))));
+        move.map(Move::writer)
+                .filter(writer -> writer.isMovable(now) && writer.askedToMove().isBefore(now.minus(MOVE_REPEAT)))
+                .ifPresent(writer -> writer.askToMove(settings, now));
+    }
+}

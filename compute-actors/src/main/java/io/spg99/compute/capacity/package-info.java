@@ -1,0 +1,5 @@
+/** Admits the servers of a compute node by its memory. See {@code docs/internals/capacity.md}. */
+@NullMarked
+package io.spg99.compute.capacity;
+
+import org.jspecify.annotations.NullMarked;

@@ -281,7 +281,18 @@ final class DatabaseCommands {
     }
 
     private static void start(Call call) {
-        act(call, "start", is("ready"));
+        Json accepted = call.api().post(call.database().path() + "/start", Json.NULL);
+        finish(call, accepted, database -> {
+            // A start that a full cluster refuses leaves the database asleep, and not in the state 'error'.
+            if (is("booting").test(accepted)
+                    && is("stopped").test(database)
+                    && !database.get("last_error").isNull()
+                    && !database.get("restoring").isTrue()) {
+                throw Failure.failed("%s did not start: %s"
+                        .formatted(call.database(), database.get("last_error").text()));
+            }
+            return is("ready").test(database);
+        });
     }
 
     private static void stop(Call call) {

@@ -157,6 +157,7 @@ class ArchitectureTest {
             "replica",
             "status",
             "writer",
+            "capacity",
             "provisioning",
             "history",
             "routing");

@@ -45,6 +45,9 @@ public final class Computes {
 
     private static final Logger LOG = LoggerFactory.getLogger(Computes.class);
 
+    /** This holds the spare server, the system database and the start of one more. */
+    private static final long LEAST_MEMORY = 256L << 20;
+
     private Computes() {}
 
     /**
@@ -162,6 +165,11 @@ public final class Computes {
                 Confinement.of(config));
         resources.addFirst(compute);
         CapacitySettings capacity = CapacitySettings.from(config, member.roles().contains(Role.PAGESERVER));
+        if (capacity.size() < LEAST_MEMORY) {
+            throw new UserError(
+                    "PostgreSQL servers would get only %d bytes of memory, and need at least %d MiB: set spg99.compute.memory with a unit, as in 8GiB, or use a larger machine"
+                            .formatted(capacity.size(), LEAST_MEMORY >> 20));
+        }
         LOG.info("PostgreSQL servers may use {} MiB of memory on this node", capacity.size() >> 20);
         compute.memory().use(capacity);
         CapacityMetrics.register(compute.memory(), meters);

@@ -49,7 +49,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
                         ? ComputeGeneration.createUrgent(spec, compute, owner)
                         : ComputeGeneration.create(spec, compute, owner);
         this.system = node.system();
-        this.states = new NodeStates(node.resources().storage().builds()::names);
+        this.states = new NodeStates(node.resources().storage().builds()::names, Optional.of(compute.memory()));
         this.placement = new Placement(here, states);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");

@@ -8,6 +8,7 @@ import static io.spg99.compute.generation.GenerationState.SERVING;
 import static io.spg99.compute.generation.GenerationState.STARTING;
 import static io.spg99.compute.generation.GenerationState.WAITING;
 
+import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.StepEnded;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.Shutdown.Cause;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -36,6 +38,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * <pre>
  * state        event                               next         action
+ * WAITING      the node has memory for it          WAITING      join the start queue
  * WAITING      admitted by the start queue         PREPARING    create the directory
  * PREPARING    directory created                   PREPARING    write the data files
  * PREPARING    directory created, Recover known    PREPARING    fetch the WAL in parallel
@@ -54,7 +57,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * </pre>
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
- * own state: {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
+ * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
  * {@link StatementMonitor}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link DeferredTasks} and
  * {@link Maintenance} while it serves; {@link Shutdown} at its end.
  */
@@ -77,6 +80,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Steps steps;
     private final GenerationServer server;
     private final Admission admission;
+    private final ServerMemory memory;
     private final ServerMonitor monitor;
     private final StatementMonitor statements;
     private final LoginSync logins;
@@ -88,22 +92,25 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Shutdown shutdown;
     private final Startup startup;
 
+    /** When the generation was first wanted; empty if it bypasses the start queue. */
+    private final Optional<Instant> queuedSince;
+
     private GenerationState state = WAITING;
 
-    /** The generation waits in the node's start queue. A candidate, for which no client waits, starts at once. */
+    /** The generation waits for memory, and then in the node's start queue. A candidate bypasses that queue. */
     public static Behavior<GenerationCommand> create(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner) {
-        return create(spec, node, owner, !spec.prepareOnly());
+        return create(spec, node, owner, spec.urgency());
     }
 
-    /** The generation bypasses the start queue, because the generations in the queue may depend on it. */
+    /** The generation starts at once, because the generations that wait may depend on it. */
     public static Behavior<GenerationCommand> createUrgent(
             GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner) {
-        return create(spec, node, owner, false);
+        return create(spec, node, owner, Urgency.ALWAYS);
     }
 
     private static Behavior<GenerationCommand> create(
-            GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, boolean queued) {
+            GenerationSpec spec, ComputeNode node, ActorRef<GenerationEvent> owner, Urgency urgency) {
         // The Database actor may be on another node.
         spec.tenant().ifPresent(tenant -> LogNames.put(spec.databaseId(), tenant, spec.databaseName()));
         Map<String, String> mdc = Map.of(
@@ -114,7 +121,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 GenerationCommand.class,
                 mdc,
                 Behaviors.setup(context -> Behaviors.withTimers(
-                        timers -> new ComputeGeneration(context, timers, spec, node, owner, queued))));
+                        timers -> new ComputeGeneration(context, timers, spec, node, owner, urgency))));
     }
 
     private ComputeGeneration(
@@ -123,7 +130,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             GenerationSpec spec,
             ComputeNode node,
             ActorRef<GenerationEvent> owner,
-            boolean queued) {
+            Urgency urgency) {
         super(context);
         context.setLoggerName(ComputeGeneration.class);
         this.timers = timers;
@@ -149,7 +156,15 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         // The Gateway's clock may be ahead of this node's.
         Instant now = startup.launchedAt();
         Instant since = spec.wantedSince().filter(now::isAfter).orElse(now);
-        if (!queued || admission.request(node.startQueue(), since)) {
+        this.queuedSince = Optional.of(since).filter(any -> urgency != Urgency.ALWAYS && !spec.prepareOnly());
+        this.memory = new ServerMemory(shared, urgency, since);
+        if (memory.isAdmittedOrWaits()) {
+            joinStartQueue();
+        }
+    }
+
+    private void joinStartQueue() {
+        if (queuedSince.isEmpty() || admission.request(node.startQueue(), queuedSince.get())) {
             prepare();
         } else {
             timers.startTimerWithFixedDelay(Timer.REPORT_QUEUED, Timer.REPORT_QUEUED, Duration.ZERO, QUEUED_INTERVAL);
@@ -171,6 +186,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
             case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published.end());
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
+            case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
             case GenerationCommand.Attend attend -> monitor.sampleOften();
             case GenerationCommand.Look look -> monitor.probe();
             case GenerationCommand.Measure measure -> onMeasure();
@@ -184,6 +200,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.HandOver handOver -> onHandOver();
             case GenerationCommand.Stop stop -> onStop();
             case GenerationCommand.Kill kill -> fail("killed on request");
+            case InternalCommand.RoomFound found -> onRoomFound();
             case InternalCommand.Admitted admitted -> onAdmitted();
             case InternalCommand.ServerReady ready -> onServerReady(ready.pid());
             case InternalCommand.ServerExited exited -> onServerExited(exited);
@@ -202,6 +219,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onTimer(Timer timer) {
         switch (timer) {
+            case REPORT_NO_ROOM -> memory.reportNoRoom();
             case REPORT_QUEUED -> reportQueued();
             case RELEASE_TICKET -> admission.release();
             case REPORT_REPLAY -> reportReplay();
@@ -226,7 +244,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Provisioned provisioned -> onProvisioned(provisioned);
             case StepResult.Launched launched -> startup.onLaunched(launched);
             case StepResult.Verified verified -> onVerified(verified.writer());
-            case StepResult.Sampled sampled -> monitor.onSampled(sampled);
+            case StepResult.Sampled sampled -> onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
             case StepResult.LoginsRead read -> onLoginsRead(read);
@@ -275,6 +293,13 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     // Starting
+
+    private void onRoomFound() {
+        if (state == WAITING) {
+            startup.endPhase("line");
+            joinStartQueue();
+        }
+    }
 
     private void reportQueued() {
         if (state == WAITING) {
@@ -393,6 +418,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private void serve() {
         timers.cancel(DEADLINE);
         monitor.start();
+        memory.onServing();
         statements.start();
         if (spec.logical()) {
             slots.start(
@@ -415,6 +441,11 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         node.files().markServing(spec);
         monitor.forwardLog();
         owner.tell(new GenerationEvent.Configured(spec.generation(), spec.wantedVersion(), startup.phases()));
+    }
+
+    private void onSampled(StepResult.Sampled sampled) {
+        sampled.usage().ifPresent(memory::onSampled);
+        monitor.onSampled(sampled);
     }
 
     /** The owner asks for statistics only when a client has used the server. */
@@ -533,6 +564,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void end(Cause cause) {
         shutdown.begin(cause);
+        memory.onEnding();
         become(ENDING, cause.reason());
         steps.interrupt();
         setDeadline(INTERRUPT_DEADLINE);
@@ -541,6 +573,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     /** Runs after every message, and begins the cleanup once the last step and the server have ended. */
     private void cleanUpIfIdle() {
         if (shutdown.canCleanUp()) {
+            memory.release();
             monitor.stop();
             timers.cancel(DEADLINE);
             standby.stopReporting();
@@ -556,6 +589,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     }
 
     private Behavior<GenerationCommand> onPostStop() {
+        memory.release();
         admission.release();
         shutdown.onActorStopped();
         return this;

@@ -4,7 +4,9 @@ import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 
 /** What a Database actor may ask of a generation, its child. It prepares by itself when spawned. */
 public sealed interface GenerationCommand extends ComputeMessage {
@@ -33,6 +35,13 @@ public sealed interface GenerationCommand extends ComputeMessage {
 
     /** The database's limits have changed. No answer. */
     record SetLimits(WriteLimits limits) implements GenerationCommand {}
+
+    /**
+     * Tells a node that counts memory which database has been idle longest. No answer.
+     *
+     * @param when empty if the database must not be stopped early
+     */
+    record LastUsed(Optional<Instant> when) implements GenerationCommand {}
 
     /** Probe the server, which has left a request unanswered. If the probe times out, it is ended. No answer. */
     enum Look implements GenerationCommand {

@@ -22,6 +22,19 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /** The generation waits in the start queue, and its deadlines have not begun. Repeated every few seconds. */
     record InLine(int generation) implements GenerationEvent {}
 
+    /** The generation's node has no memory for it yet, and its deadlines have not begun. Repeated twice a second. */
+    record AwaitsRoom(int generation, String reason) implements GenerationEvent {}
+
+    /** The writer's node is full, and asks that the database sleeps if it is idle. */
+    record SleepWanted(int generation) implements GenerationEvent {}
+
+    /**
+     * The servers of the writer's node have outgrown it. The node repeats this while it wants the writer to move.
+     *
+     * @param bytes the memory that the writer is charged
+     */
+    record MoveWanted(int generation, long bytes) implements GenerationEvent {}
+
     /** PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach. */
     record Accepting(int generation, WriterAddress writer) implements GenerationEvent {}
 

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.time.Instant;
@@ -48,6 +49,9 @@ public record GenerationSpec(
 
     /** The managed configuration with logical replication is another one, whose version is higher by this much. */
     private static final int LOGICAL_VERSIONS = 1000;
+
+    /** As {@code wantedSince}, this marks the replacement of a lost writer, and puts it first in every queue. */
+    public static final Instant FIRST = Instant.EPOCH;
 
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
@@ -227,5 +231,12 @@ public record GenerationSpec(
     /** A candidate. */
     public boolean prepareOnly() {
         return writer.isPresent();
+    }
+
+    Urgency urgency() {
+        if (prepareOnly()) {
+            return Urgency.GROWTH;
+        }
+        return wantedSince.filter(FIRST::equals).isPresent() ? Urgency.LOST_WRITER : Urgency.WAKE;
     }
 }

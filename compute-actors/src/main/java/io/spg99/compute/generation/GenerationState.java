@@ -2,7 +2,7 @@ package io.spg99.compute.generation;
 
 /** The states of a generation. {@link ComputeGeneration} has the transition table and makes every transition. */
 enum GenerationState {
-    /** The generation waits in the node's start queue. */
+    /** The generation waits for memory, and then in the node's start queue. */
     WAITING,
     /** Its data directory and its WAL are being written. */
     PREPARING,

@@ -9,6 +9,7 @@ sealed interface InternalCommand extends GenerationCommand.Private {
 
     /** Timer messages. Each constant is also the key of its timer. */
     enum Timer implements InternalCommand {
+        REPORT_NO_ROOM,
         REPORT_QUEUED,
         RELEASE_TICKET,
         REPORT_REPLAY,
@@ -26,6 +27,11 @@ sealed interface InternalCommand extends GenerationCommand.Private {
 
     /** The time allowed in {@code state} has passed. */
     record DeadlinePassed(GenerationState state) implements InternalCommand {}
+
+    /** The node has memory for the generation now. */
+    enum RoomFound implements InternalCommand {
+        INSTANCE
+    }
 
     /** The queue in which the generation waits has admitted it. */
     enum Admitted implements InternalCommand {

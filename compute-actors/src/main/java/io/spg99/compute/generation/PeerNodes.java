@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.capacity.Room;
 import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,6 +30,16 @@ public interface PeerNodes {
     /** Whether the node is known to have this PostgreSQL build. */
     default boolean hasBuild(Address node, String build) {
         return true;
+    }
+
+    /** Returns this node's ledger, if it counts memory. */
+    default Optional<MemoryLedger> memoryHere() {
+        return Optional.empty();
+    }
+
+    /** Returns what another node has last reported of its memory. An earlier release reports nothing. */
+    default Optional<Room> room(Address node) {
+        return Optional.empty();
     }
 
     default Optional<String> name(Address node) {

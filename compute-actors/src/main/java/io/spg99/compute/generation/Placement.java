@@ -1,5 +1,8 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.capacity.Urgency;
+import io.spg99.compute.generation.RoomHints.Fit;
 import io.spg99.compute.image.ImageKeys;
 import java.util.Collections;
 import java.util.Comparator;
@@ -8,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
@@ -24,12 +28,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
- * Where the generations of a node's Database actors run: here, or on one of the nodes with a {@link GenerationHost}. Whoever waits
- * for a start waits for nothing else: it is here. Should that fail again and again, for want of room on this node's disk, say, the
- * other nodes have their turn.
+ * Chooses the node of each generation of this node's Database actors: this one, or another one with a
+ * {@link GenerationHost}. A wake stays here if it fits, because that is fastest, and otherwise goes where most memory is
+ * left. If it fails again and again, for example because this node's disk is full, the other nodes have their turn.
  *
- * <p>Candidates go to a node that is not the writer's, if there is one, and of those to the one with the fewest generations of this
- * node's actors. Where a candidate of the same writer has been before, which came to nothing, the next one goes last. For any thread.
+ * <p>A candidate goes to a node that has memory for it. It prefers a node that no earlier candidate of the same writer
+ * has failed on, then one that is not the writer's, then the one with the fewest generations of this node's actors.
+ * A profile goes to a node that is smaller than itself only if no node is larger. Any thread may call this class.
  *
  * <p>Only nodes that have the timeline's PostgreSQL build are used. One that takes no generations, for example because
  * it is drained, is used only if the database could not run otherwise. Such a node's drain does not finish, and a
@@ -56,6 +61,7 @@ public final class Placement
     private final BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here;
 
     private final PeerNodes peers;
+    private final RoomHints hints;
 
     /** The generations that have not ended. */
     private final Map<Run, Place> running = new ConcurrentHashMap<>();
@@ -74,6 +80,7 @@ public final class Placement
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers) {
         this.here = here;
         this.peers = peers;
+        this.hints = new RoomHints(peers);
     }
 
     /**
@@ -138,6 +145,30 @@ public final class Placement
                 .anyMatch(this::isOpen);
     }
 
+    @Override
+    public synchronized boolean claimRoomElsewhere(
+            String databaseId, int generation, String image, Profile profile, long atLeast) {
+        hints.forgetClaim(databaseId);
+        Optional<Address> current = addressOf(databaseId, generation);
+        long bytes = Math.max(atLeast, hints.atStart(profile));
+        List<Place> others = usable(image, profile).stream()
+                .filter(place -> !place.elsewhere().equals(current))
+                .toList();
+        Optional<Place> best = roomiest(others, bytes, Urgency.WAKE);
+        best.ifPresent(place -> hints.claim(databaseId, place.elsewhere(), bytes));
+        return best.isPresent();
+    }
+
+    @Override
+    public boolean countsMemory(String databaseId, int generation) {
+        return hints.isKnown(addressOf(databaseId, generation));
+    }
+
+    @Override
+    public void countRefusal() {
+        peers.memoryHere().ifPresent(MemoryLedger::refused);
+    }
+
     /** Returns the address of the node that runs a generation, if that is another node. */
     public Optional<Address> addressOf(String databaseId, int generation) {
         return running.getOrDefault(new Run(databaseId, generation), Place.HERE).elsewhere();
@@ -162,27 +193,59 @@ public final class Placement
 
     /** Synchronized, because the second of two simultaneous placements must see the first. */
     private synchronized Place place(Run run, GenerationSpec spec) {
-        Place place = choose(spec);
+        hints.forgetClaim(spec.databaseId());
+        Place place = spec.prepareOnly() ? forCandidate(spec) : forWake(spec);
+        if (place.elsewhere().isPresent()) {
+            hints.claim(spec.databaseId(), place.elsewhere(), hints.atStart(spec.profile()));
+        }
         running.put(run, place);
         return place;
     }
 
-    private Place choose(GenerationSpec spec) {
-        List<Place> usable = usable(spec);
-        if (spec.writer().isEmpty()) {
-            if (!usable.contains(Place.HERE)) {
-                return usable.get(
-                        Math.floorMod(spec.failures() + spec.databaseId().hashCode(), usable.size()));
+    private Place forWake(GenerationSpec spec) {
+        List<Place> usable = usable(spec.image(), spec.profile());
+        long bytes = hints.atStart(spec.profile());
+        boolean mayStay = usable.contains(Place.HERE);
+        if (spec.failures() < FAILURES_HERE) {
+            Fit local = hints.fit(Optional.empty(), bytes, spec.urgency());
+            Optional<Place> best = mayStay && (local == Fit.NOW || local == Fit.UNKNOWN)
+                    ? Optional.empty()
+                    : roomiest(usable, bytes, spec.urgency());
+            if (best.isPresent() || mayStay) {
+                return best.orElse(Place.HERE);
             }
-            return spec.failures() < FAILURES_HERE ? Place.HERE : another(spec, usable);
         }
+        return mayStay
+                ? another(spec, usable)
+                : usable.get(Math.floorMod(spec.failures() + spec.databaseId().hashCode(), usable.size()));
+    }
+
+    /** Free memory is better than that of idle databases, which must be stopped first. */
+    private Optional<Place> roomiest(List<Place> among, long bytes, Urgency urgency) {
+        Map<Place, Fit> fits = fits(among, bytes, urgency);
+        return among.stream()
+                .filter(place -> fits.get(place) == Fit.NOW || fits.get(place) == Fit.SOON)
+                .min(Comparator.comparing((Place place) -> fits.get(place) != Fit.NOW)
+                        .thenComparingLong(place -> -hints.left(place.elsewhere())));
+    }
+
+    private Map<Place, Fit> fits(List<Place> among, long bytes, Urgency urgency) {
+        return among.stream()
+                .collect(Collectors.toMap(place -> place, place -> hints.fit(place.elsewhere(), bytes, urgency)));
+    }
+
+    private Place forCandidate(GenerationSpec spec) {
+        List<Place> usable = usable(spec.image(), spec.profile());
+        Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.GROWTH);
         Run writer = new Run(spec.databaseId(), spec.writer().getAsInt());
         Place writers = running.getOrDefault(writer, Place.HERE);
         List<Place> before = tried.computeIfAbsent(writer, key -> new CopyOnWriteArrayList<>());
         Place best = Collections.min(
                 usable,
-                Comparator.<Place>comparingInt(place -> Collections.frequency(before, place))
+                Comparator.comparing((Place place) -> fits.get(place) == Fit.NO)
+                        .thenComparingInt(place -> Collections.frequency(before, place))
                         .thenComparing(place -> place.equals(writers))
+                        .thenComparing(place -> fits.get(place) == Fit.SOON)
                         .thenComparingInt(place -> Collections.frequency(running.values(), place)));
         before.add(best);
         return best;
@@ -200,14 +263,23 @@ public final class Placement
                 .toList();
     }
 
-    private List<Place> usable(GenerationSpec spec) {
-        List<Place> all = withBuildOf(spec.image());
+    private List<Place> usable(String image, Profile profile) {
+        List<Place> all = withBuildOf(image);
         if (all.isEmpty()) {
             // The start fails here, with an error that names the build.
             return List.of(Place.HERE);
         }
         List<Place> open = all.stream().filter(this::isOpen).toList();
-        return open.isEmpty() ? all : open;
+        return largeEnough(open.isEmpty() ? all : open, profile);
+    }
+
+    /** If no node is as large as the profile, the largest ones are used. */
+    private List<Place> largeEnough(List<Place> among, Profile profile) {
+        return among.stream()
+                .collect(Collectors.groupingBy(
+                        place -> hints.sizeFor(place.elsewhere(), profile), TreeMap::new, Collectors.toList()))
+                .lastEntry()
+                .getValue();
     }
 
     private boolean isOpen(Place place) {

@@ -5,7 +5,7 @@ import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 
-/** Port: finds the generations of a database that do not run as children of its actor. */
+/** Port: what a Database actor asks about the nodes on which its generations run, or could run. */
 public interface Relocation {
 
     Relocation NONE = new Relocation() {};
@@ -24,6 +24,24 @@ public interface Relocation {
     default boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
         return true;
     }
+
+    /**
+     * Returns true if a node other than that of this generation has memory for a server, and then keeps that memory from
+     * this node's other databases for a moment.
+     *
+     * @param atLeast the bytes that the server will need, if that is more than for a start
+     */
+    default boolean claimRoomElsewhere(String databaseId, int generation, String image, Profile profile, long atLeast) {
+        return false;
+    }
+
+    /** Returns true if the generation's node understands {@link GenerationCommand.LastUsed}. */
+    default boolean countsMemory(String databaseId, int generation) {
+        return false;
+    }
+
+    /** Counts a wake that was given up because no node had memory for it. */
+    default void countRefusal() {}
 
     /** Returns the name of the node that runs a generation, if that is another node. */
     default Optional<String> nodeOf(String databaseId, int generation) {

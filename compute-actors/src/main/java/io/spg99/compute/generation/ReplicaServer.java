@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.capacity.Charge;
+import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
 import io.spg99.compute.log.LogLine;
@@ -11,12 +13,16 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * The PostgreSQL server of a read replica, with its files and its WAL stream. It starts like the standby of a
@@ -24,7 +30,11 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ReplicaServer {
 
+    /** This is enough for the node to stop idle databases. Read sessions use the writer meanwhile. */
+    private static final Duration ROOM_LIMIT = Duration.ofSeconds(5);
+
     private final ComputeNode node;
+    private final Charge charge;
     private final String databaseId;
     private final GenerationSpec spec;
 
@@ -58,10 +68,13 @@ public final class ReplicaServer {
                 Optional.empty(),
                 writer.previous(),
                 writer.tenant());
+        this.charge = node.memory()
+                .request(spec.profile().need(), Urgency.GROWTH, node.clock().instant());
     }
 
     /** Starts the server, and blocks until it accepts connections. It may still have WAL to replay then. */
     public WriterAddress start(Recovery known, Duration maxStandbyDelay) throws IOException {
+        awaitRoom();
         GenerationFiles files = node.files();
         ReplicaSnapshot chosen = files.chooseForReplica(spec, node.clock());
         snapshot = Optional.of(chosen);
@@ -100,6 +113,23 @@ public final class ReplicaServer {
         Blocking.await(started.readable().toCompletableFuture());
         files.markServing(spec);
         return node.launcher().address(spec, port);
+    }
+
+    private void awaitRoom() throws IOException {
+        try {
+            charge.admission().get(ROOM_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the replica was stopped while it waited for memory");
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(node.memory().whyNoRoom(spec.profile().need()), e);
+        }
+    }
+
+    /** Tells the node how much memory a started server uses. Blocks. */
+    public void measure() {
+        process.flatMap(server -> ServerUsage.ofTree(server.pid(), Optional.empty()))
+                .ifPresent(usage -> charge.measured(usage.memory()));
     }
 
     /** Returns the end of the WAL that has arrived. */
@@ -153,6 +183,7 @@ public final class ReplicaServer {
     /** Removes the processes, the files and the hold. No other blocking method may be running. Blocks. */
     public void remove() throws IOException {
         kill();
+        charge.release();
         try {
             wal.ifPresent(WalProvider.Following::stop);
         } finally {

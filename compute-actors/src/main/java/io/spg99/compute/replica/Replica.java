@@ -182,6 +182,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         Lsn position = replayed;
         if (address.isPresent()) {
             runUnlessRunning(Step.MAINTAIN, () -> {
+                server.measure();
                 server.renewHold();
                 server.advanceSnapshot(renew.snapshot(), position);
                 return StepDone.INSTANCE;

@@ -1,7 +1,9 @@
 package io.spg99.compute.replica;
 
+import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.PeerNodes;
+import io.spg99.compute.generation.RoomHints;
 import io.spg99.compute.image.ImageKeys;
 import java.util.Collection;
 import java.util.Collections;
@@ -20,6 +22,7 @@ public final class ReplicaPlacement {
 
     private final Address self;
     private final PeerNodes peers;
+    private final RoomHints hints;
     private final Function<GenerationSpec, Optional<Address>> writers;
     private final Function<Address, Optional<String>> zones;
 
@@ -42,6 +45,7 @@ public final class ReplicaPlacement {
         this.zones = zones;
         this.self = self;
         this.peers = peers;
+        this.hints = new RoomHints(peers);
         this.writers = writers;
     }
 
@@ -74,6 +78,8 @@ public final class ReplicaPlacement {
         return hosts.stream()
                 .filter(host -> hasBuild(host, writer))
                 .min(Comparator.comparing((ActorRef<ReplicaHost.Begin> host) -> !isOpen(host))
+                        .thenComparingLong(host -> -hints.sizeFor(elsewhere(host), writer.profile()))
+                        .thenComparing(host -> !hasRoom(host, writer))
                         // A single failure may be chance.
                         .thenComparingInt(host -> Collections.frequency(failed, host) / 2)
                         .thenComparing(host -> !isInOtherZone(host, writerNode))
@@ -100,6 +106,14 @@ public final class ReplicaPlacement {
                 && zones.apply(nodeOf(host))
                         .filter(own -> !own.equals(zone.get()))
                         .isPresent();
+    }
+
+    private boolean hasRoom(ActorRef<?> host, GenerationSpec writer) {
+        return hints.fit(elsewhere(host), hints.atStart(writer.profile()), Urgency.GROWTH) != RoomHints.Fit.NO;
+    }
+
+    private Optional<Address> elsewhere(ActorRef<?> host) {
+        return Optional.of(nodeOf(host)).filter(node -> !node.equals(self));
     }
 
     private boolean isOpen(ActorRef<?> host) {

@@ -96,6 +96,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
                 GenerationCommand.Look.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,
+                new GenerationCommand.LastUsed(Optional.of(Instant.EPOCH)),
                 GenerationCommand.Measure.INSTANCE,
                 GenerationCommand.LoginsKnown.INSTANCE,
                 new GenerationCommand.LoginsSaved(7, true),
@@ -130,6 +131,9 @@ public class GenerationMessagesTest {
         checkAll(
                 GenerationEvent.class,
                 new GenerationEvent.InLine(4),
+                new GenerationEvent.AwaitsRoom(4, "no memory"),
+                new GenerationEvent.SleepWanted(4),
+                new GenerationEvent.MoveWanted(4, 1L << 33),
                 new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4")),
                 new GenerationEvent.Configured(4, 3, Map.of("image", Duration.ofNanos(1_234_567))),
                 new GenerationEvent.Followed(

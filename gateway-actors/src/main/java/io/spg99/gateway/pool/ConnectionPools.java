@@ -166,6 +166,7 @@ public final class ConnectionPools {
             case PoolsCommand.Refuse refuse -> onRefuse(refuse.answer());
             case PoolsCommand.Admit admit -> onAdmit();
             case PoolsCommand.SetIdleTimeout set -> onSetIdleTimeout(set.idleTimeout());
+            case PoolsCommand.ReportIfIdle report -> reportIfIdle();
             case PoolsCommand.SetServerConnections set -> onSetServerConnections(set.serverConnections());
             case PoolsCommand.GetActivity get -> get.replyTo().tell(activity());
             case PoolsCommand.Private due -> onDue();
@@ -430,6 +431,12 @@ public final class ConnectionPools {
         thawWhenDue(now);
         if (writer.isPresent() && isIdle() && !idleSince.plus(idleTimeout).isAfter(now)) {
             idleSince = now;
+            reportIfIdle();
+        }
+    }
+
+    private void reportIfIdle() {
+        if (writer.isPresent() && isIdle()) {
             database.tell(new PoolsEvent.Idle(writer.get().generation()));
         }
     }

@@ -51,6 +51,11 @@ public sealed interface PoolsCommand {
     /** @param idleTimeout empty time after which {@link PoolsEvent.Idle} is sent; zero for never */
     record SetIdleTimeout(Duration idleTimeout) implements PoolsCommand {}
 
+    /** Asks for {@link PoolsEvent.Idle} before the idle timeout has passed. There is no answer while a client is busy. */
+    enum ReportIfIdle implements PoolsCommand {
+        INSTANCE
+    }
+
     /** @param serverConnections of all Gateways together, from now on */
     record SetServerConnections(int serverConnections) implements PoolsCommand {}
 

@@ -35,6 +35,8 @@ import io.spg99.lifecycle.database.InternalMessage.Recovered;
 import io.spg99.lifecycle.database.InternalMessage.ReplicaStatus;
 import io.spg99.lifecycle.database.InternalMessage.ReplicasTerminated;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
+import io.spg99.lifecycle.database.capacity.FullNode;
+import io.spg99.lifecycle.database.capacity.RoomWait;
 import io.spg99.lifecycle.database.children.ChildSpawner;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
@@ -327,6 +329,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     private Stopping stopping;
     private Failover failover;
     private Waking waking;
+    private FullNode fullNode;
     private Creation creation;
     private Removal removal;
     private Deletions deletions;
@@ -479,6 +482,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
         renaming = new Renaming(actor, stopping, status);
+        fullNode = new FullNode(actor, computes, pools, demand, stopping, moving);
         computeEvents = new ComputeEventHandler(
                 actor,
                 computes,
@@ -494,7 +498,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 maintenance,
                 meter,
                 slots,
-                projection);
+                projection,
+                new RoomWait(actor, computes, pools, demand, boot, stopping),
+                fullNode);
         storageEvents = new StorageEventHandler(
                 actor,
                 computes,
@@ -695,13 +701,17 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                         database.lifecycle() == Lifecycle.DELETING
                                 ? removal.onChangeGroup(database, change)
                                 : restoration.onChangeGroup(database, change));
-            case FromGateway lease -> runNow(() -> demand.onLease(database, lease.command()));
+            case FromGateway lease ->
+                runNow(() -> {
+                    demand.onLease(database, lease.command());
+                    fullNode.reportUse(database);
+                });
             case FromReaders readers -> runNow(() -> replicas.onDemand(database, readers.demand()));
             case Move move -> runNow(() -> moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
             case Wake wake -> perform(database, waking.onWake(database));
-            case Idle idle -> perform(database, stopping.onIdle(database, idle));
+            case Idle idle -> perform(database, fullNode.onIdle(database, idle));
             case Queue queue -> runNow(() -> autoscaling.onQueue(queue.clients()));
             case FromGeneration event -> perform(database, computeEvents.onEvent(database, event.event()));
             case FromQuorum event -> perform(database, storageEvents.onQuorum(database, event.event()));

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.lifecycle.database.Database.Movable;
@@ -169,7 +170,14 @@ public final class Evacuation {
         }
         if (!(message instanceof Answered)) {
             exchange.tell(new NodeStateExchange.Told(new NodeState(
-                    name, host, mode == Intake.OPEN, shards.size(), offered(), hosted, states.ownBuilds())));
+                    name,
+                    host,
+                    mode == Intake.OPEN,
+                    shards.size(),
+                    offered(),
+                    hosted,
+                    states.ownBuilds(),
+                    states.memoryHere().map(MemoryLedger::room))));
         }
         return Behaviors.same();
     }
@@ -304,9 +312,17 @@ public final class Evacuation {
 
     /** Returns how many shards this node should give away. */
     private int surplus() {
-        int fewest =
-                states.openPeers().stream().mapToInt(NodeState::shards).min().orElse(shards.size());
-        return mode == Intake.OPEN ? Math.max(0, shards.size() - fewest) / 2 : shards.size();
+        if (mode != Intake.OPEN) {
+            return shards.size();
+        }
+        return states.openPeers().stream().mapToInt(this::surplusOver).reduce(0, Math::max);
+    }
+
+    /** Returns how many shards can go to the peer before it has more for its size than this node. */
+    private int surplusOver(NodeState peer) {
+        long own = states.weight(host.path().address());
+        long other = states.weight(peer.address());
+        return (int) ((shards.size() * other - peer.shards() * own) / (own + other));
     }
 
     private List<String> ready() {

@@ -1,9 +1,11 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.capacity.Room;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.lifecycle.LifecycleMessage;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -17,6 +19,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param offered the shards that may be moved away now
  * @param hosted  the generations that were placed on it by the actors of other nodes
  * @param builds  the names of its PostgreSQL builds; an earlier release sends none
+ * @param room    its memory; an earlier release sends none
  */
 public record NodeState(
         String name,
@@ -25,13 +28,27 @@ public record NodeState(
         int shards,
         Set<String> offered,
         Set<HostedRun> hosted,
-        Set<String> builds)
+        Set<String> builds,
+        Optional<Room> room)
         implements LifecycleMessage {
 
     public NodeState {
         offered = Set.copyOf(offered);
         hosted = Set.copyOf(hosted);
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+        room = Objects.requireNonNullElse(room, Optional.empty());
+    }
+
+    /** Without its memory. */
+    public NodeState(
+            String name,
+            ActorRef<GenerationHost.Request> host,
+            boolean open,
+            int shards,
+            Set<String> offered,
+            Set<HostedRun> hosted,
+            Set<String> builds) {
+        this(name, host, open, shards, offered, hosted, builds, Optional.empty());
     }
 
     /** Without builds. */

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.capacity.Room;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.compute.generation.PeerNodes;
@@ -24,6 +26,7 @@ public final class NodeStates implements PeerNodes {
     private final Map<Address, NodeState> states = new ConcurrentHashMap<>();
 
     private final Supplier<Set<String>> ownBuilds;
+    private final Optional<MemoryLedger> ownMemory;
 
     /** For a node without PostgreSQL builds. */
     public NodeStates() {
@@ -32,7 +35,32 @@ public final class NodeStates implements PeerNodes {
 
     /** @param ownBuilds returns the names of this node's PostgreSQL builds, without blocking */
     public NodeStates(Supplier<Set<String>> ownBuilds) {
+        this(ownBuilds, Optional.empty());
+    }
+
+    public NodeStates(Supplier<Set<String>> ownBuilds, Optional<MemoryLedger> ownMemory) {
         this.ownBuilds = ownBuilds;
+        this.ownMemory = ownMemory;
+    }
+
+    @Override
+    public Optional<MemoryLedger> memoryHere() {
+        return ownMemory;
+    }
+
+    @Override
+    public Optional<Room> room(Address node) {
+        return of(node).flatMap(NodeState::room);
+    }
+
+    /** Returns a node's weight for its share of the shards: its size in MiB, or 1 if any node does not report one. */
+    long weight(Address node) {
+        Collection<NodeState> known = all();
+        if (known.stream().anyMatch(state -> state.room().isEmpty())) {
+            return 1;
+        }
+        // A node that is still starting has no state. It comes after all others anyway.
+        return room(node).map(room -> Math.max(1, room.size() >> 20)).orElse(1L);
     }
 
     Set<String> ownBuilds() {

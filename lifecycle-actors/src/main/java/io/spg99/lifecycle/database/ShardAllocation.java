@@ -27,13 +27,14 @@ final class ShardAllocation extends AbstractShardAllocationStrategy {
         this.shardOf = shardOf;
     }
 
-    /** Prefers a node that is open, then one that runs a generation of the shard, then the one with the fewest. */
+    /** Prefers a node that is open, then one that runs a generation of the shard, then the one with the fewest for its size. */
     @Override
     public Future<ActorRef> allocateShard(ActorRef requester, String shard, Map<ActorRef, IndexedSeq<String>> current) {
         return Future.successful(current.entrySet().stream()
                 .min(Comparator.<Map.Entry<ActorRef, IndexedSeq<String>>>comparingInt(region -> rank(region.getKey()))
                         .thenComparing(region -> !hosts(region.getKey(), shard))
-                        .thenComparingInt(region -> region.getValue().size()))
+                        .thenComparingDouble(region -> (region.getValue().size() + 1.0)
+                                / states.weight(region.getKey().path().address())))
                 .map(Map.Entry::getKey)
                 .orElse(requester));
     }

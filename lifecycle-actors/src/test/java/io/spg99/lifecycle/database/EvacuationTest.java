@@ -4,9 +4,14 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.spg99.compute.capacity.CapacitySettings;
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationHost;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -27,7 +32,8 @@ class EvacuationTest {
 
     private static final class TestNode {
         final ActorTestKit kit = ShardingKit.node();
-        final NodeStates states = new NodeStates();
+        final MemoryLedger memory = new MemoryLedger(InstantSource.system());
+        final NodeStates states = new NodeStates(Set::of, Optional.of(memory));
         final ShardedDatabases databases = ShardedDatabases.host(
                 kit.system(), ShardingKit.services(kit, kit.system().ignoreRef()), states);
         final ActorRef<Evacuation.Message> evacuation;
@@ -83,7 +89,7 @@ class EvacuationTest {
     }
 
     @Test
-    void shardsSpreadToANewNode_leaveADrainedOne_andStayOnTheLastOne() {
+    void shardsSpreadToANewNode_leaveADrainedOne_stayOnTheLastOne_andFollowTheSizes() {
         first.join(first);
         use(0, 4);
         second.join(first);
@@ -102,5 +108,11 @@ class EvacuationTest {
         second.evacuation.tell(Evacuation.Intake.OPEN);
         first.evacuation.tell(Evacuation.Intake.OPEN);
         awaitShards(3, 3);
+
+        first.memory.use(new CapacitySettings(2L << 30, false, Duration.ZERO));
+        second.memory.use(new CapacitySettings(10L << 30, false, Duration.ZERO));
+        awaitShards(1, 5);
+        use(6, 12);
+        awaitShards(2, 10);
     }
 }

@@ -121,6 +121,12 @@ final class World {
 
     final AtomicBoolean hasOpenNode = new AtomicBoolean(true);
 
+    /** Whether another node has memory for a server. */
+    final AtomicBoolean hasRoomElsewhere = new AtomicBoolean();
+
+    /** Whether the writer's node wants to know when the database was last used. */
+    final AtomicBoolean countsMemory = new AtomicBoolean();
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -183,6 +189,21 @@ final class World {
                     @Override
                     public boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
                         return hasOpenNode.get();
+                    }
+
+                    @Override
+                    public boolean claimRoomElsewhere(
+                            String databaseId,
+                            int number,
+                            String image,
+                            io.spg99.compute.generation.Profile profile,
+                            long atLeast) {
+                        return hasRoomElsewhere.get();
+                    }
+
+                    @Override
+                    public boolean countsMemory(String databaseId, int number) {
+                        return countsMemory.get();
                     }
 
                     @Override
@@ -332,8 +353,8 @@ final class World {
     }
 
     /** Returns when the actor has handled the report. It reads the clock for that, so no time may pass meanwhile. */
-    void report(GenerationEvent.Load load) {
-        say(load);
+    void report(GenerationEvent event) {
+        say(event);
         deliver(new InternalMessage.Answered<>(-1, new Outcome.Failed<>("a stale answer, which the actor ignores")));
     }
 

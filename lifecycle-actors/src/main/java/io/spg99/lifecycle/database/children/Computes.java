@@ -154,6 +154,18 @@ public final class Computes {
         tellCandidate(command);
     }
 
+    /** See {@link Relocation#claimRoomElsewhere}. The next server has the chosen profile. */
+    public boolean claimRoomElsewhere(Existing database, int generation, long atLeast) {
+        return actor.services()
+                .relocation()
+                .claimRoomElsewhere(
+                        actor.id(),
+                        generation,
+                        database.made().image(),
+                        actor.services().profiles().apply(database.chosenProfile()),
+                        atLeast);
+    }
+
     /** Puts an event of a child into the actor's mailbox again. */
     public void redeliver(GenerationEvent event) {
         events.tell(event);

@@ -155,6 +155,15 @@ public final class PoolsChild {
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }
 
+    /** Refuses the clients that wait now. Later clients try another wake. */
+    public void refuseForLackOfRoom(Existing database, String reason) {
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+                "53000",
+                "database \"" + database.spec().name() + "\" cannot wake, because " + reason,
+                "Try again later. The operator can add a compute node; 'spg99 nodes' shows the room that is left.")));
+        tell(PoolsCommand.Admit.INSTANCE);
+    }
+
     /** Refuses all clients until the pools are told to admit them again. */
     public void refuseUnrecoverable(Existing database) {
         spawnIfAbsent(database);

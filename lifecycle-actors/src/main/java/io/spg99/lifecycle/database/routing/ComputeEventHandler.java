@@ -4,6 +4,8 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.capacity.FullNode;
+import io.spg99.lifecycle.database.capacity.RoomWait;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
@@ -47,6 +49,8 @@ public final class ComputeEventHandler {
     private final DatabaseMeter meter;
     private final SlotsChild slots;
     private final CatalogProjection projection;
+    private final RoomWait roomWait;
+    private final FullNode fullNode;
 
     public ComputeEventHandler(
             DatabaseContext actor,
@@ -63,7 +67,9 @@ public final class ComputeEventHandler {
             SleepMaintenance maintenance,
             DatabaseMeter meter,
             SlotsChild slots,
-            CatalogProjection projection) {
+            CatalogProjection projection,
+            RoomWait roomWait,
+            FullNode fullNode) {
         this.actor = actor;
         this.computes = computes;
         this.quorum = quorum;
@@ -79,6 +85,8 @@ public final class ComputeEventHandler {
         this.meter = meter;
         this.slots = slots;
         this.projection = projection;
+        this.roomWait = roomWait;
+        this.fullNode = fullNode;
     }
 
     public Step.Go onEvent(Existing database, GenerationEvent event) {
@@ -119,6 +127,9 @@ public final class ComputeEventHandler {
     private Step.Go onWriterEvent(Existing database, GenerationEvent event) {
         return switch (event) {
             case GenerationEvent.InLine queued -> Step.act(boot::onInLine);
+            case GenerationEvent.AwaitsRoom waits -> Step.act(() -> roomWait.onAwaitsRoom(database, waits));
+            case GenerationEvent.SleepWanted wanted -> Step.act(fullNode::onSleepWanted);
+            case GenerationEvent.MoveWanted wanted -> Step.act(() -> fullNode.onMoveWanted(database, wanted));
             case GenerationEvent.Accepting accepting -> boot.onAccepting(database, accepting);
             case GenerationEvent.Configured configured -> boot.onConfigured(database, configured);
             case GenerationEvent.HandOverPrepared ready ->
@@ -144,6 +155,7 @@ public final class ComputeEventHandler {
 
     /** Maintenance uses all the CPU that it gets, which is no reason to scale an idle database up. */
     private Step.Go onLoad(Existing database, GenerationEvent.Load load) {
+        fullNode.reportUse(database);
         return maintenance.isRunning(database)
                 ? Step.act(() -> autoscaling.meterLoad(database, load))
                 : autoscaling.onLoad(database, load);
@@ -172,7 +184,8 @@ public final class ComputeEventHandler {
         actor.timers().cancel(Timer.KILL_DEADLINE);
         quorum.tell(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
-            case BOOTING -> failover.onEndedWhileBooting(database, ended.reason());
+            case BOOTING ->
+                roomWait.onEnded(database).orElseGet(() -> failover.onEndedWhileBooting(database, ended.reason()));
             case READY -> failover.onEndedWhileReady(database, ended);
             case STOPPING ->
                 Step.go(
@@ -193,6 +206,9 @@ public final class ComputeEventHandler {
             case GenerationEvent.Configured configured ->
                 failover.resolve(database, handoff.onConfigured(database, configured));
             case GenerationEvent.Ended ended -> onCandidateEnded(database, ended.reason());
+            case GenerationEvent.AwaitsRoom waits -> failover.resolve(database, handoff.onAwaitsRoom(database, waits));
+            case GenerationEvent.SleepWanted wanted -> actor.ignoreStale(wanted);
+            case GenerationEvent.MoveWanted wanted -> actor.ignoreStale(wanted);
             case GenerationEvent.InLine queued -> actor.ignoreStale(queued);
             case GenerationEvent.HandOverPrepared ready -> actor.ignoreStale(ready);
             case GenerationEvent.HandedOver over -> actor.ignoreStale(over);

@@ -54,6 +54,7 @@ import java.util.OptionalInt;
  * <pre>
  * state         event                               action
  * STEADY        another profile is chosen           HandoffStarted; writer: ShareHot; candidate spawned
+ * PREPARING     its node has no memory for it       HandoffPostponed; HandoffAbandoned if another node has some
  * PREPARING     the WAL's end is reported           candidate: Recover, and follow from there
  * PREPARING     the candidate has caught up         pools: WriterComing, where it can be read from
  * PREPARING     Gateways had time to connect        writer: PrepareHandOver
@@ -77,6 +78,8 @@ import java.util.OptionalInt;
  */
 public final class Handoff {
 
+    private static final String MOVE_CANCELLED = "the move to another node was cancelled";
+
     /** How far the actor's own move has come. */
     private enum Departure {
         NONE,
@@ -94,6 +97,7 @@ public final class Handoff {
     private final MoveRequest move;
     private final HandoffTimings timings;
     private final HandoffMetrics metrics;
+    private final CandidateRoom room = new CandidateRoom();
 
     /** The WAL history of the running writer, once it has written something. */
     private Optional<QuorumEvent.Advanced> lineage = Optional.empty();
@@ -170,6 +174,7 @@ public final class Handoff {
         }
         departure = Departure.NONE;
         forMove = false;
+        room.forget();
         recovering = false;
         announced = false;
         notBefore = Optional.empty();
@@ -286,10 +291,36 @@ public final class Handoff {
         }
     }
 
+    /** The candidate keeps its place on its node, and the writer serves meanwhile. This is no failure. */
+    public Step onAwaitsRoom(Existing database, GenerationEvent.AwaitsRoom event) {
+        if (database.scaleState() != ScaleState.PREPARING) {
+            return Step.NOTHING;
+        }
+        if (forMove != move.isFor(database.generation())) {
+            return abandon(forMove ? MOVE_CANCELLED : "the database must leave its node first", Duration.ZERO);
+        }
+        actor.timers().start(HandoffTimer.PREPARE, timings.prepareLimit());
+        if (!room.onAwaitsRoom(actor.now())) {
+            return Step.NOTHING;
+        }
+        if (computes.claimRoomElsewhere(database, event.generation(), 0)) {
+            return abandon("another node has memory for the new server", Duration.ZERO);
+        }
+        String reason = "waiting for memory: " + event.reason();
+        return database.scaling().failure().equals(Optional.of(reason))
+                ? Step.NOTHING
+                : Step.go(reason, state -> {}, new HandoffPostponed(reason, actor.now()));
+    }
+
+    /** Returns true if no node has had memory for the candidate for a while. */
+    boolean lacksRoom() {
+        return room.isLacking(actor.now());
+    }
+
     public Step onFollowed(Existing database, GenerationEvent.Followed followed) {
         if (forMove && database.scaleState() == ScaleState.PREPARING) {
             if (!move.isFor(database.generation())) {
-                return abandon("the move to another node was cancelled", Duration.ZERO);
+                return abandon(MOVE_CANCELLED, Duration.ZERO);
             }
             if (awaitsLeave()) {
                 return Step.NOTHING;

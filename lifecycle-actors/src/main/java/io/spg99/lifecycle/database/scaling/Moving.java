@@ -55,6 +55,11 @@ public final class Moving {
             }
             request.renew(move, database.generation());
             actor.tellSelf(Proceed.INSTANCE);
+            if (handoff.lacksRoom()) {
+                // A drain would otherwise stop the database after a while, and it could not wake anywhere.
+                move.replyTo().tell(new Movable(actor.id(), move.generation(), true));
+                return;
+            }
         }
         if (isMovable(database, move)) {
             move.replyTo().tell(new Movable(actor.id(), move.generation()));

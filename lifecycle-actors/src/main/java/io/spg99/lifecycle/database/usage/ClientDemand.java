@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.usage;
 
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -43,6 +44,9 @@ public final class ClientDemand {
      * know none of its clients, so the wake waits until a Gateway reports busy ones, and the plan applies to it.
      */
     private OptionalInt lostWithActor = OptionalInt.empty();
+
+    /** The next writer replaces a lost one, and so starts before those of other databases. */
+    private boolean replacing;
 
     /** Whether a subscription needs the writer, as the last writer or the Reconciler has said. */
     private boolean subscribed;
@@ -176,6 +180,7 @@ public final class ClientDemand {
 
     public void markLostWithActor(int generation) {
         lostWithActor = OptionalInt.of(generation);
+        replacing = true;
     }
 
     public Optional<Instant> lastUsed() {
@@ -186,8 +191,19 @@ public final class ClientDemand {
         return wantedSince;
     }
 
+    /** Returns the time by which the next writer is ordered in its node's queues. */
+    public Optional<Instant> placeInQueue() {
+        return replacing ? Optional.of(GenerationSpec.FIRST) : wantedSince;
+    }
+
+    /** A wake on request has no client that says since when it waits. */
+    public void keepPlace(Instant since) {
+        wantedSince = Optional.of(since);
+    }
+
     public void clearWantedSince() {
         wantedSince = Optional.empty();
+        replacing = false;
     }
 
     public void deferWake() {
@@ -205,10 +221,12 @@ public final class ClientDemand {
 
     public void markInterrupted() {
         interrupted = true;
+        replacing = true;
     }
 
     public void clearInterrupted() {
         interrupted = false;
+        replacing = false;
     }
 
     public boolean isInterrupted() {

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.writer;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -155,7 +156,7 @@ public final class Boot {
     }
 
     /** Forgets the current attempt and the wake to which it belongs. */
-    void forget() {
+    public void forget() {
         demand.clearWantedSince();
         become(new BootAttempt.None());
         wake = Optional.empty();
@@ -182,6 +183,20 @@ public final class Boot {
         skipped = Math.max(1, promised + 1 - database.nextGeneration());
     }
 
+    /** Returns since when the current wake has been wanted. The time to notice a lost writer does not count. */
+    public Instant wantedSince() {
+        Instant begun = wake.map(ColdStarts.Wake::wished).orElseGet(actor::now);
+        return demand.placeInQueue()
+                .filter(since -> since.isAfter(GenerationSpec.FIRST) && since.isBefore(begun))
+                .orElse(begun);
+    }
+
+    /** Starts the next generation after one that has ended without failing, as part of the same wake. */
+    public Step.Go startAgain(Existing database, String reason) {
+        demand.keepPlace(wantedSince());
+        return start(database, database.nextGeneration(), reason);
+    }
+
     Step.Go start(Existing database, String reason) {
         return start(
                 database, ahead.map(Ahead::generation).orElseGet(() -> database.nextGeneration() + skipped), reason);
@@ -197,7 +212,7 @@ public final class Boot {
         actor.timers().cancel(Timer.PASSIVATE);
         actor.timers().cancel(Timer.ERROR_PAUSE);
         actor.timers().cancel(Timer.RETRY);
-        computes.spawnWriterIfAbsent(database, generation, demand.wantedSince());
+        computes.spawnWriterIfAbsent(database, generation, demand.placeInQueue());
         Optional<Ahead> asked = ahead.filter(one -> one.generation() == generation);
         ahead = Optional.empty();
         asked.flatMap(Ahead::prepared).ifPresent(this::recover);
@@ -219,7 +234,7 @@ public final class Boot {
     /** Asks again for the same generation, because the quorum may be reachable now. */
     private void prepareAgain(Existing database) {
         become(new BootAttempt.Preparing(database.generation(), false, List.of()));
-        computes.spawnWriterIfAbsent(database, database.generation(), demand.wantedSince());
+        computes.spawnWriterIfAbsent(database, database.generation(), demand.placeInQueue());
         quorum.prepare(database, database.generation());
         storage.tellPageserver(database);
     }

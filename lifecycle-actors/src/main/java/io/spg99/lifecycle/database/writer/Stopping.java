@@ -126,21 +126,32 @@ public final class Stopping {
     }
 
     public Step.Go onIdle(Existing database, Idle idle) {
+        return maySleep(database, idle) && !maintenance.isRunning(database)
+                ? Step.act(() -> maintenance.start(database))
+                : actor.ignoreStale(idle);
+    }
+
+    /** Stops an idle database without the long maintenance, because its node needs the memory. */
+    public Step.Go stopEarly(Existing database, Idle idle) {
+        if (!maySleep(database, idle) || leaving) {
+            return actor.ignoreStale(idle);
+        }
+        Step.Go stop = stopWriter(database, StopCause.IDLE);
+        return new Step.Go("it is idle, and its node needs the memory", stop.events(), stop.then());
+    }
+
+    private boolean maySleep(Existing database, Idle idle) {
         Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
         Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
         boolean usedMeanwhile = demand.lastUsed()
                 .filter(used -> used.plus(crossing).isAfter(actor.now()))
                 .isPresent();
-        if (database.lifecycle() != Lifecycle.READY
-                || idle.generation() != database.generation()
-                || database.scaleState().pastTheWriter()
-                || usedMeanwhile
-                || demand.isSubscribed()
-                || demand.hasReplicas()
-                || maintenance.isRunning(database)) {
-            return actor.ignoreStale(idle);
-        }
-        return Step.act(() -> maintenance.start(database));
+        return database.lifecycle() == Lifecycle.READY
+                && idle.generation() == database.generation()
+                && !database.scaleState().pastTheWriter()
+                && !usedMeanwhile
+                && !demand.isSubscribed()
+                && !demand.hasReplicas();
     }
 
     /** The writer of an idle database has finished its maintenance, or no longer reports on it. */

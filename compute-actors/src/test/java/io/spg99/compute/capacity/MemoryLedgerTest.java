@@ -1,0 +1,208 @@
+package io.spg99.compute.capacity;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A node of 1000 MiB admits wakes up to 900 MiB. An L1 is charged 128 MiB at first, and 50 MiB once it is measured. */
+class MemoryLedgerTest {
+
+    private static final long MIB = 1 << 20;
+    private static final Need L1 = new Need(512 * MIB, 32 * MIB);
+    private static final Need L3 = new Need(2048 * MIB, 256 * MIB);
+    private static final Duration IDLE = Duration.ofSeconds(10);
+
+    private Instant now = Instant.parse("2026-12-30T10:00:00Z");
+    private final MemoryLedger ledger = new MemoryLedger(() -> now);
+    private final List<String> asked = new ArrayList<>();
+
+    MemoryLedgerTest() {
+        ledger.use(new CapacitySettings(1000 * MIB, false, IDLE));
+    }
+
+    private Charge wake(Need need) {
+        now = now.plusMillis(1);
+        return ledger.request(need, Urgency.WAKE, now);
+    }
+
+    private static boolean runs(Charge charge) {
+        return charge.admission().isDone();
+    }
+
+    private Charge writer(String name, long mebibytes) {
+        Charge charge = wake(L1);
+        assertTrue(runs(charge), name);
+        charge.serves(new Relief() {
+            @Override
+            public void sleep() {
+                asked.add("sleep " + name);
+            }
+
+            @Override
+            public void move(long bytes) {
+                asked.add("move " + name + " " + bytes / MIB);
+            }
+        });
+        use(charge, mebibytes);
+        return charge;
+    }
+
+    private static void use(Charge charge, long mebibytes) {
+        for (int sample = 0; sample < 3; sample++) {
+            charge.measured(mebibytes * MIB - charge.need.shared());
+        }
+    }
+
+    private void pass(Duration time) {
+        now = now.plus(time);
+        ledger.review();
+    }
+
+    @Test
+    void wakesAreChargedAQuarterOfTheirProfileUntilTheyAreMeasured() {
+        List<Charge> wakes = Stream.generate(() -> wake(L1)).limit(9).toList();
+        assertEquals(7, wakes.stream().filter(MemoryLedgerTest::runs).count());
+        assertEquals(new Room(1000 * MIB, 7 * 128 * MIB, 0, 2), ledger.room());
+
+        use(wakes.get(0), 50);
+        use(wakes.get(1), 50);
+
+        assertTrue(runs(wakes.get(7)));
+        assertFalse(runs(wakes.get(8)));
+    }
+
+    @Test
+    void simultaneousWakesNeverExceedTheLimit() {
+        long admitted = IntStream.range(0, 200)
+                .parallel()
+                .mapToObj(number -> ledger.request(L1, Urgency.WAKE, now))
+                .filter(MemoryLedgerTest::runs)
+                .count();
+
+        assertEquals(7, admitted);
+    }
+
+    @Test
+    void lostWritersComeFirstThenWakesByAgeThenGrowth() {
+        Charge full = writer("full", 1000);
+        List<String> order = new ArrayList<>();
+        BiConsumer<String, Charge> note = (name, charge) -> charge.admission().thenRun(() -> order.add(name));
+        note.accept("growth", ledger.request(L1, Urgency.GROWTH, now.minusSeconds(9)));
+        note.accept("late", ledger.request(L1, Urgency.WAKE, now));
+        note.accept("early", ledger.request(L1, Urgency.WAKE, now.minusSeconds(5)));
+        note.accept("lost", ledger.request(L1, Urgency.LOST_WRITER, now));
+
+        full.release();
+
+        assertEquals(List.of("lost", "early", "late", "growth"), order);
+    }
+
+    @Test
+    void onlyLostWritersGetTheLastTenthAndTheSystemDatabaseIsAlwaysAdmitted() {
+        writer("busy", 850);
+
+        assertFalse(runs(wake(L1)));
+        assertTrue(runs(ledger.request(L1, Urgency.LOST_WRITER, now)));
+        assertFalse(runs(ledger.request(L1, Urgency.LOST_WRITER, now)));
+        assertTrue(runs(ledger.request(L3, Urgency.ALWAYS, now)));
+    }
+
+    @Test
+    void aFullNodeStopsOnlyAsManyAsItMustAndTheLongestIdleFirst() {
+        Charge recent = writer("recent", 100);
+        Charge oldest = writer("oldest", 100);
+        Charge older = writer("older", 100);
+        writer("never", 590).lastUsed(Optional.empty());
+        oldest.lastUsed(Optional.of(now.minusSeconds(60)));
+        older.lastUsed(Optional.of(now.minusSeconds(30)));
+        recent.lastUsed(Optional.of(now.minusSeconds(20)));
+        assertEquals(310 * MIB, ledger.room().left());
+        assertEquals(List.of(), asked);
+
+        Charge wake = wake(L1);
+        oldest.ends();
+        older.ends();
+        pass(Duration.ofSeconds(5));
+        oldest.release();
+        assertFalse(runs(wake));
+        older.release();
+
+        assertTrue(runs(wake));
+        assertEquals(List.of("sleep oldest", "sleep older"), asked);
+    }
+
+    @Test
+    void aDatabaseIsStoppedOnlyAfterItsIdleTimeAndOneThatStaysIsPassedOver() {
+        writer("first", 400).lastUsed(Optional.of(now));
+        writer("second", 400).lastUsed(Optional.of(now));
+        wake(L1);
+        assertEquals(List.of(), asked);
+
+        pass(IDLE);
+        assertEquals(List.of("sleep first"), asked);
+        pass(Duration.ofSeconds(3));
+        assertEquals(List.of("sleep first", "sleep second"), asked);
+    }
+
+    @Test
+    void noDatabaseIsStoppedForTheSurplusOfStartingServers() {
+        writer("idle", 50).lastUsed(Optional.of(now.minus(IDLE)));
+
+        for (int count = 0; count < 10; count++) {
+            wake(L1);
+        }
+
+        assertEquals(4, ledger.room().waiting());
+        assertEquals(List.of(), asked);
+    }
+
+    @Test
+    void aLargeWakeKeepsItsPlaceOnlyIfItCanGetRoom() {
+        writer("busy", 300);
+        Charge other = writer("other", 300);
+        Charge large = wake(L3);
+        Charge small = wake(L1);
+        assertTrue(runs(small));
+        small.release();
+
+        other.lastUsed(Optional.of(now.minus(IDLE)));
+        assertFalse(runs(wake(L1)));
+        other.release();
+        assertTrue(runs(large));
+    }
+
+    @Test
+    void anOutgrownNodeMovesOneWriterAtATimeAndTriesAnotherIfItStays() {
+        Charge smaller = writer("smaller", 300);
+        Charge larger = writer("larger", 400);
+
+        use(larger, 650);
+        pass(Duration.ofSeconds(1));
+        pass(Duration.ofSeconds(30));
+        use(smaller, 100);
+        pass(Duration.ofSeconds(1));
+
+        assertEquals(List.of("move larger 650", "move larger 650", "move smaller 300"), asked);
+    }
+
+    @Test
+    void reservedProfilesAreChargedWhole() {
+        ledger.use(new CapacitySettings(1200 * MIB, true, IDLE));
+        writer("first", 50);
+        writer("second", 50);
+
+        assertFalse(runs(wake(L1)));
+        assertEquals(1024 * MIB, ledger.room().used());
+        assertTrue(ledger.whyNoRoom(L3).contains("more than a compute node has"));
+    }
+}

@@ -1,0 +1,111 @@
+package io.spg99.lifecycle.database.capacity;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database.Move;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.InternalMessage.Idle;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.MoveKind;
+import io.spg99.lifecycle.database.ScaleState;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.scaling.Moving;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Stopping;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/** Answers a writer's node that is full: an idle database sleeps early, and a busy one moves if another node has room. */
+public final class FullNode {
+
+    /** The pools answer at once. A later report of theirs is that of the idle timeout. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(2);
+
+    private record Told(int generation, Optional<Instant> lastUsed) {}
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final Stopping stopping;
+    private final Moving moving;
+
+    private Optional<Told> told = Optional.empty();
+    private Instant sleepWanted = Instant.MIN;
+
+    /** The writer that is being moved for lack of memory; 0 if there is none. */
+    private int moved;
+
+    /** When the current writer first reported its load. */
+    private Instant servingSince = Instant.MIN;
+
+    public FullNode(
+            DatabaseContext actor,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            Stopping stopping,
+            Moving moving) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.stopping = stopping;
+        this.moving = moving;
+    }
+
+    /** Tells the writer's node when the database was last used, if that has changed. */
+    public void reportUse(Existing database) {
+        int generation = database.generation();
+        if (database.lifecycle() != Lifecycle.READY
+                || !actor.services().relocation().countsMemory(actor.id(), generation)) {
+            return;
+        }
+        if (told.filter(last -> last.generation() == generation).isEmpty()) {
+            servingSince = actor.now();
+        }
+        boolean staysAwake =
+                database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed() || demand.hasReplicas();
+        // The client that has woken the database may have asked long before it could begin.
+        Instant used = demand.lastUsed().filter(servingSince::isBefore).orElse(servingSince);
+        Told now = new Told(generation, staysAwake ? Optional.empty() : Optional.of(used));
+        if (!told.equals(Optional.of(now))) {
+            told = Optional.of(now);
+            computes.tellWriter(new GenerationCommand.LastUsed(now.lastUsed()));
+        }
+    }
+
+    /** Only the pools know whether a client is busy at this moment. */
+    public void onSleepWanted() {
+        sleepWanted = actor.now();
+        pools.tell(PoolsCommand.ReportIfIdle.INSTANCE);
+    }
+
+    public Step.Go onIdle(Existing database, Idle idle) {
+        return sleepWanted.isAfter(actor.now().minus(ANSWER_LIMIT))
+                ? stopping.stopEarly(database, idle)
+                : stopping.onIdle(database, idle);
+    }
+
+    /** A handoff does not end transactions. The move waits for the cooldown, so that no writer goes back and forth. */
+    public void onMoveWanted(Existing database, GenerationEvent.MoveWanted wanted) {
+        int generation = wanted.generation();
+        if (database.scaleState() == ScaleState.STEADY) {
+            moved = computes.claimRoomElsewhere(database, generation, wanted.bytes()) ? generation : 0;
+        }
+        if (moved == generation) {
+            moving.onMove(
+                    database,
+                    new Move(
+                            MoveKind.GENERATION,
+                            generation,
+                            false,
+                            actor.context().getSystem().ignoreRef()));
+        }
+    }
+}

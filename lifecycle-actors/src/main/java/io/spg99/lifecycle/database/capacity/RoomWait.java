@@ -1,0 +1,98 @@
+package io.spg99.lifecycle.database.capacity;
+
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.children.Computes;
+import io.spg99.lifecycle.database.children.PoolsChild;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.scaling.CandidateRoom;
+import io.spg99.lifecycle.database.usage.ClientDemand;
+import io.spg99.lifecycle.database.writer.Boot;
+import io.spg99.lifecycle.database.writer.Stopping;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * Decides how long a wake waits for memory on its node. It goes on to another node that has some, and is refused after
+ * {@code room-timeout}. Neither counts as a failed start.
+ */
+public final class RoomWait {
+
+    /** @param reason why it has no room; present once it is killed */
+    private record Waiting(int generation, Instant since, Optional<String> reason, boolean refused) {}
+
+    private final DatabaseContext actor;
+    private final Computes computes;
+    private final PoolsChild pools;
+    private final ClientDemand demand;
+    private final Boot boot;
+    private final Stopping stopping;
+
+    private Optional<Waiting> waiting = Optional.empty();
+
+    public RoomWait(
+            DatabaseContext actor,
+            Computes computes,
+            PoolsChild pools,
+            ClientDemand demand,
+            Boot boot,
+            Stopping stopping) {
+        this.actor = actor;
+        this.computes = computes;
+        this.pools = pools;
+        this.demand = demand;
+        this.boot = boot;
+        this.stopping = stopping;
+    }
+
+    public void onAwaitsRoom(Existing database, GenerationEvent.AwaitsRoom event) {
+        if (!boot.isStarting()) {
+            return;
+        }
+        boot.onInLine();
+        Instant now = actor.now();
+        int generation = event.generation();
+        Instant since = of(generation).map(Waiting::since).orElse(now);
+        boolean refused = !now.isBefore(boot.wantedSince().plus(timeout()));
+        boolean leaves = !now.isBefore(since.plus(CandidateRoom.PATIENCE))
+                && (refused || computes.claimRoomElsewhere(database, generation, 0));
+        waiting = Optional.of(
+                new Waiting(generation, since, Optional.of(event.reason()).filter(any -> leaves), refused));
+        if (leaves) {
+            boot.kill(event.reason());
+        }
+    }
+
+    /** Returns the next step if the starting writer has ended because this class killed it. */
+    public Optional<Step.Go> onEnded(Existing database) {
+        return of(database.generation())
+                .flatMap(ended -> ended.reason()
+                        .map(reason -> ended.refused()
+                                ? refuse(database, reason)
+                                : boot.startAgain(database, "another node has memory for it")));
+    }
+
+    private Step.Go refuse(Existing database, String reason) {
+        boot.forget();
+        demand.clearInterrupted();
+        actor.services().relocation().countRefusal();
+        String refusal = "the wake was refused, because " + reason;
+        return Step.go(
+                refusal,
+                state -> {
+                    pools.refuseForLackOfRoom(state, reason);
+                    stopping.onStopped();
+                },
+                stopping.generationEnded(database, false, refusal));
+    }
+
+    private Optional<Waiting> of(int generation) {
+        return waiting.filter(known -> known.generation() == generation);
+    }
+
+    private Duration timeout() {
+        return actor.context().getSystem().settings().config().getDuration("spg99.compute.room-timeout");
+    }
+}

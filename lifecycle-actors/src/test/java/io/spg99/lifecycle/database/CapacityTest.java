@@ -1,0 +1,217 @@
+package io.spg99.lifecycle.database;
+
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.gateway.pool.PoolsEvent;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Tunables;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What a Database actor does when its node, or every node, lacks memory. */
+class CapacityTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final String REASON = "no node has memory";
+
+    private final World world = new World(KIT);
+    private final TestProbe<Database.Movable> node = KIT.createTestProbe();
+
+    @BeforeEach
+    void create() {
+        world.create();
+    }
+
+    @AfterEach
+    void endOfWorld() {
+        world.close();
+    }
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    /** The generation reports each second that it waits, and the actor has handled the last report afterwards. */
+    private void waitForRoom(int generation, int seconds) {
+        world.report(new GenerationEvent.AwaitsRoom(generation, REASON));
+        for (int second = 0; second < seconds; second++) {
+            world.timePasses(Duration.ofSeconds(1));
+            world.report(new GenerationEvent.AwaitsRoom(generation, REASON));
+        }
+    }
+
+    private long count(Class<? extends DatabaseEvent> kind) {
+        return world.written().stream().filter(kind::isInstance).count();
+    }
+
+    /** Returns when the promises of generation 2 hold. */
+    private void beginWake() {
+        world.demand(Optional.of(world.clock.instant()));
+        world.prepared(world.expectPrepare(2));
+    }
+
+    @Test
+    void givenAFullCluster_whenAWakeHasWaitedForTheTimeout_thenItsClientsGet53000AndLaterOnesMayTry() {
+        beginWake();
+        waitForRoom(2, 19);
+        world.generation.expectNoMessage(Duration.ZERO);
+
+        waitForRoom(2, 1);
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed on request");
+
+        LeaseEvent.Refused refused =
+                world.expectPools(PoolsCommand.Refuse.class).answer();
+        assertEquals("53000", refused.sqlState());
+        assertEquals("database \"app\" cannot wake, because " + REASON, refused.message());
+        world.expectPools(PoolsCommand.Admit.class);
+        world.expectState("stopped");
+        assertTrue(world.expectWritten(DatabaseEvent.GenerationEnded.class)
+                .reason()
+                .contains(REASON));
+        assertEquals(0, count(DatabaseEvent.GenerationFailed.class));
+    }
+
+    @Test
+    void givenAWakeThatWaits_whenAnotherNodeHasRoom_thenItGoesOnThereInItsOldPlace() {
+        beginWake();
+        world.hasRoomElsewhere.set(true);
+        waitForRoom(2, 2);
+
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed on request");
+        world.expectRelease(2);
+        world.boot(3);
+
+        assertEquals(
+                world.started.getFirst().wantedSince(), world.started.getLast().wantedSince());
+        assertEquals(0, world.started.getLast().failures());
+        assertEquals(0, count(DatabaseEvent.GenerationFailed.class));
+    }
+
+    @Test
+    void givenALostWriter_whenItIsReplaced_thenOnlyThatStartComesFirst() {
+        world.wake(2);
+        world.restart();
+        world.expectWritten(DatabaseEvent.GenerationEnded.class);
+        world.wake(3);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.ended(3, "stopped");
+        world.expectRelease(3);
+        world.expectState("stopped");
+        world.wake(4);
+
+        assertEquals(
+                List.of(false, true, false),
+                world.started.stream()
+                        .map(spec -> spec.wantedSince().equals(Optional.of(GenerationSpec.FIRST)))
+                        .toList());
+    }
+
+    @Test
+    void givenAFullNode_whenThePoolsConfirmThatTheDatabaseIsIdle_thenItStopsWithoutTheLongMaintenance() {
+        world.wake(2);
+        world.timePasses(Duration.ofSeconds(15));
+
+        world.say(new GenerationEvent.SleepWanted(2));
+        world.expectPools(PoolsCommand.ReportIfIdle.class);
+        world.generation.expectNoMessage(Duration.ZERO);
+        world.say(new PoolsEvent.Idle(2));
+
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        assertEquals(
+                StopCause.IDLE,
+                world.expectWritten(DatabaseEvent.StoppingStarted.class).cause());
+    }
+
+    @Test
+    void givenANodeThatCountsMemory_thenItLearnsOfEachUseAndOfNever() {
+        world.wake(2);
+        world.countsMemory.set(true);
+        for (int use = 0; use < 2; use++) {
+            world.timePasses(Duration.ofSeconds(5));
+            world.renew(1, 0);
+            world.generation.expectMessage(new GenerationCommand.LastUsed(Optional.of(world.clock.instant())));
+        }
+
+        Tunables never = new Tunables(Duration.ZERO, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
+        world.database.tell(new Database.Change(never, Optional.empty(), world.replies.getRef()));
+        world.accepted();
+        world.say(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+
+        world.generation.expectMessage(new GenerationCommand.LastUsed(Optional.empty()));
+    }
+
+    @Test
+    void givenAFullCluster_whenADatabaseIsToGrow_thenTheHandoffWaitsWithoutFailing() {
+        world.wake(2);
+        world.database.tell(new Database.Scale(Profile.L3, world.replies.getRef()));
+        world.generation.expectMessage(GenerationCommand.ShareHot.INSTANCE);
+        for (int minute = 0; minute < 30; minute++) {
+            world.report(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.timePasses(Duration.ofMinutes(1));
+        }
+        assertTrue(world.expectWritten(DatabaseEvent.HandoffPostponed.class)
+                .reason()
+                .contains(REASON));
+        assertEquals(1, count(DatabaseEvent.HandoffPostponed.class));
+
+        world.hasRoomElsewhere.set(true);
+        world.say(new GenerationEvent.AwaitsRoom(3, REASON));
+
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        await().until(() -> world.started.getLast().generation() == 4);
+        assertEquals(0, world.started.getLast().failures());
+    }
+
+    @Test
+    void givenADrain_whenNoOtherNodeHasRoom_thenTheDatabaseSaysThatItStays() {
+        world.wake(2);
+        Database.Move move = new Database.Move(MoveKind.ACTOR, 0, false, node.getRef());
+        for (int second = 0; second < 6; second++) {
+            world.deliver(move);
+            world.report(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.timePasses(Duration.ofSeconds(1));
+        }
+        node.expectNoMessage(Duration.ZERO);
+
+        world.deliver(move);
+
+        node.expectMessage(new Database.Movable(world.id, 0, true));
+    }
+
+    @Test
+    void givenAnOutgrownNode_thenTheWriterMovesOnlyIfAnotherNodeHasRoom() {
+        world.wake(2);
+        world.report(new GenerationEvent.MoveWanted(2, 1));
+        world.report(new GenerationEvent.MoveWanted(2, 1));
+        assertEquals(0, count(DatabaseEvent.HandoffStarted.class));
+
+        world.hasRoomElsewhere.set(true);
+        world.say(new GenerationEvent.MoveWanted(2, 1));
+
+        assertEquals(
+                Profile.L1,
+                world.expectWritten(DatabaseEvent.HandoffStarted.class).profile());
+    }
+}

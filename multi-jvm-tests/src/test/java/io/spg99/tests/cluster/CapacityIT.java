@@ -76,7 +76,7 @@ class CapacityIT {
     private static final String SETTINGS = """
             spg99.compute { profiles.L1.shared-buffers = %dMiB, early-sleep-after = 2s, room-timeout = 6s }
             spg99.gateway.wake-timeout = 3m
-            pekko.cluster.failure-detector { heartbeat-interval = 1s, acceptable-heartbeat-pause = 10s }
+            pekko.cluster.failure-detector { heartbeat-interval = 1s, acceptable-heartbeat-pause = 20s }
             """.formatted(BUFFERS_MIB);
 
     private final Map<String, ClusterNodeProcess> nodes = new LinkedHashMap<>();

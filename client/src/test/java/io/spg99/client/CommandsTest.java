@@ -313,6 +313,15 @@ class CommandsTest {
     }
 
     @Test
+    void waitingForAStartEndsWhenAFullClusterRefusesIt() {
+        String path = "/v2/tenants/acme/dbs/shop";
+        platform.answers.put(path + "/start", new Api.Answer(202, "{\"state\": \"booting\"}"));
+        platform.answers.put(path, new Api.Answer(200, "{\"state\": \"stopped\", \"last_error\": \"no memory\"}"));
+
+        assertRefused(Failure.FAILED, "acme/shop did not start: no memory", "db", "start", "acme/shop", "--wait");
+    }
+
+    @Test
     void passwordsArePrintedOnlyByCommandsThatAreForIt() {
         platform.answers.put(
                 "/v2/tenants/acme/credentials/rotate",

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -44,13 +45,14 @@ final class DatabaseMoves implements GenerationHost.Listener {
     private Optional<Started> started = Optional.empty();
 
     DatabaseMoves(NodeContext node, ComputeNode compute) {
+        Predicate<GenerationSpec> isSystem = spec -> SystemDatabase.ID.equals(spec.databaseId());
         BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here =
-                (spec, owner) -> SystemDatabase.ID.equals(spec.databaseId())
+                (spec, owner) -> isSystem.test(spec)
                         ? ComputeGeneration.createUrgent(spec, compute, owner)
                         : ComputeGeneration.create(spec, compute, owner);
         this.system = node.system();
         this.states = new NodeStates(node.resources().storage().builds()::names, Optional.of(compute.memory()));
-        this.placement = new Placement(here, states);
+        this.placement = new Placement(here, states, isSystem);
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
     }

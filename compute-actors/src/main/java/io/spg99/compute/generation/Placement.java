@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -62,6 +63,7 @@ public final class Placement
 
     private final PeerNodes peers;
     private final RoomHints hints;
+    private final Predicate<GenerationSpec> alwaysFits;
 
     /** The generations that have not ended. */
     private final Map<Run, Place> running = new ConcurrentHashMap<>();
@@ -78,6 +80,15 @@ public final class Placement
 
     public Placement(
             BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here, PeerNodes peers) {
+        this(here, peers, spec -> false);
+    }
+
+    /** @param alwaysFits selects the generations that every node admits, so that they need not leave a full one */
+    public Placement(
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here,
+            PeerNodes peers,
+            Predicate<GenerationSpec> alwaysFits) {
+        this.alwaysFits = alwaysFits;
         this.here = here;
         this.peers = peers;
         this.hints = new RoomHints(peers);
@@ -151,7 +162,7 @@ public final class Placement
         hints.forgetClaim(databaseId);
         Optional<Address> current = addressOf(databaseId, generation);
         long bytes = Math.max(atLeast, hints.atStart(profile));
-        List<Place> others = usable(image, profile).stream()
+        List<Place> others = largeEnough(usable(image), profile).stream()
                 .filter(place -> !place.elsewhere().equals(current))
                 .toList();
         Optional<Place> best = roomiest(others, bytes, Urgency.WAKE);
@@ -203,11 +214,12 @@ public final class Placement
     }
 
     private Place forWake(GenerationSpec spec) {
-        List<Place> usable = usable(spec.image(), spec.profile());
+        List<Place> usable =
+                alwaysFits.test(spec) ? usable(spec.image()) : largeEnough(usable(spec.image()), spec.profile());
         long bytes = hints.atStart(spec.profile());
         boolean mayStay = usable.contains(Place.HERE);
         if (spec.failures() < FAILURES_HERE) {
-            Fit local = hints.fit(Optional.empty(), bytes, spec.urgency());
+            Fit local = alwaysFits.test(spec) ? Fit.NOW : hints.fit(Optional.empty(), bytes, spec.urgency());
             Optional<Place> best = mayStay && (local == Fit.NOW || local == Fit.UNKNOWN)
                     ? Optional.empty()
                     : roomiest(usable, bytes, spec.urgency());
@@ -235,7 +247,7 @@ public final class Placement
     }
 
     private Place forCandidate(GenerationSpec spec) {
-        List<Place> usable = usable(spec.image(), spec.profile());
+        List<Place> usable = largeEnough(usable(spec.image()), spec.profile());
         Map<Place, Fit> fits = fits(usable, hints.atStart(spec.profile()), Urgency.GROWTH);
         Run writer = new Run(spec.databaseId(), spec.writer().getAsInt());
         Place writers = running.getOrDefault(writer, Place.HERE);
@@ -263,14 +275,14 @@ public final class Placement
                 .toList();
     }
 
-    private List<Place> usable(String image, Profile profile) {
+    private List<Place> usable(String image) {
         List<Place> all = withBuildOf(image);
         if (all.isEmpty()) {
             // The start fails here, with an error that names the build.
             return List.of(Place.HERE);
         }
         List<Place> open = all.stream().filter(this::isOpen).toList();
-        return largeEnough(open.isEmpty() ? all : open, profile);
+        return open.isEmpty() ? all : open;
     }
 
     /** If no node is as large as the profile, the largest ones are used. */

@@ -185,6 +185,23 @@ class CapacityTest {
     }
 
     @Test
+    void givenGrowthThatWaitsForRoom_whenTheLoadIsLow_thenTheAutoscalerWithdrawsIt() {
+        world.wake(2);
+        Tunables scaling = new Tunables(Duration.ofMinutes(5), true, Profile.L1, Profile.L2, PoolMode.TRANSACTION);
+        world.database.tell(new Database.Change(scaling, Optional.of(Profile.L2), world.replies.getRef()));
+        world.generation.expectMessage(GenerationCommand.ShareHot.INSTANCE);
+
+        for (int second = 0; second < 70; second++) {
+            world.say(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+            world.timePasses(Duration.ofSeconds(1));
+        }
+
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        assertEquals(1, count(DatabaseEvent.HandoffAbandoned.class));
+    }
+
+    @Test
     void givenADrain_whenNoOtherNodeHasRoom_thenTheDatabaseSaysThatItStays() {
         world.wake(2);
         Database.Move move = new Database.Move(MoveKind.ACTOR, 0, false, node.getRef());

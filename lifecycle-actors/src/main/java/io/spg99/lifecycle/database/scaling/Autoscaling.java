@@ -54,13 +54,14 @@ public final class Autoscaling {
         loadWatch.add(logged);
     }
 
-    /** Records the load. The autoscaler decides at every report, except during a handoff. */
+    /** Records the load. The autoscaler decides at every report, except during a handoff that has room to proceed. */
     public Step.Go onLoad(Existing database, GenerationEvent.Load load) {
         meterLoad(database, load);
         loadWatch
                 .add(load, waitingClients, actor.now())
                 .ifPresent(sample -> actor.log().debug("load: generation={} {}", load.generation(), sample));
-        if (database.lifecycle() != Lifecycle.READY || database.scaleState() != ScaleState.STEADY) {
+        boolean steady = database.scaleState() == ScaleState.STEADY;
+        if (database.lifecycle() != Lifecycle.READY || !(steady || handoff.lacksRoom())) {
             return Step.NOTHING;
         }
         Autoscaler.Decision decision = Autoscaler.decide(
@@ -71,7 +72,9 @@ public final class Autoscaling {
                 loadWatch.samples(),
                 actor.now());
         lastDecision = Optional.of(decision.explanation());
+        // Growth that waits for memory is withdrawn when the load has gone, but it is not raised further.
         return decision.profile()
+                .filter(profile -> steady || profile.compareTo(database.chosenProfile()) < 0)
                 .map(profile -> choose(profile, decision.explanation()))
                 .orElse(Step.NOTHING);
     }

@@ -68,6 +68,30 @@ groups:
           summary: The copy of the bucket is too old
           description: The passes of 'spg99 backup copy' have stopped, or their checks fail.
           runbook_url: operations/alerts.md#spg99backupcopyold
+      - alert: Spg99ClusterFull
+        expr: max by (job) (spg99_health_problems{kind="cluster_full"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster has no memory for further databases
+          description: Wakes wait for room or fail with 53000. Running databases keep working.
+          runbook_url: operations/alerts.md#spg99clusterfull
+      - alert: Spg99ClusterNearlyFull
+        expr: max by (job) (spg99_health_problems{kind="cluster_nearly_full"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster is nearly full
+          description: Less than a tenth of the memory for databases is left for wakes.
+          runbook_url: operations/alerts.md#spg99clusternearlyfull
+      - alert: Spg99NoRoomForFailover
+        expr: max by (job) (spg99_health_problems{kind="no_room_for_failover"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster would not survive the loss of its largest compute node
+          description: The databases that are in use would not fit on the other compute nodes.
+          runbook_url: operations/alerts.md#spg99noroomforfailover
 
   - name: spg99-nodes
     rules:

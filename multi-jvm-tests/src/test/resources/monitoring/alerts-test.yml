@@ -119,6 +119,48 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="cluster_full"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="cluster_full"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99ClusterFull", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="cluster_nearly_full"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="cluster_nearly_full"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99ClusterNearlyFull", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="no_room_for_failover"}'
+        values: _x10 1+0x39 stale
+      - series: 'spg99_health_problems{job="spg99", instance="db2", kind="no_room_for_failover"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99NoRoomForFailover", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
       - series: 'up{job="spg99", instance="db1"}'
         values: 1+0x9 stale _x39 1+0x20
       - series: 'up{job="other", instance="web"}'

@@ -45,6 +45,9 @@ final class Cells {
         if (field.equals("prepared") && value.isObject()) {
             return preparation(value);
         }
+        if (field.equals("room") && value.isObject()) {
+            return bytes(value.get("left_bytes").number()) + " left";
+        }
         if (field.equals("max_wal_rate")) {
             return bytes(value.number()) + "/s";
         }

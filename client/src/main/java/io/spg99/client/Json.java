@@ -126,8 +126,12 @@ final class Json {
         return fields.getOrDefault(field, NULL);
     }
 
-    /** Of {@code a/b} both, as they are written in names. */
+    /** Returns both fields for {@code a/b}, as a name writes them, and the field of a field for {@code a.b}. */
     Json at(String path) {
+        int dot = path.indexOf('.');
+        if (dot >= 0) {
+            return get(path.substring(0, dot)).at(path.substring(dot + 1));
+        }
         int slash = path.indexOf('/');
         return slash < 0
                 ? get(path)

@@ -35,7 +35,11 @@ final class NodeCommands {
 
     static List<Command> all() {
         return List.of(
-                Command.of("nodes", "", "List the nodes with their state, roles and version.", NodeCommands::list)
+                Command.of(
+                                "nodes",
+                                "",
+                                "List the nodes with their state, roles, version and room for databases.",
+                                NodeCommands::list)
                         .examples("", "drain db2", "undrain db2", "remove db3"),
                 Watch.always(Command.of(
                                 "nodes drain",
@@ -55,17 +59,28 @@ final class NodeCommands {
                         .examples("db3"));
     }
 
-    /** The zone and the obstacle to a drain have a column only if a node has one. */
+    /** The zone, the room and the obstacle to a drain have a column only if a node has one. */
     private static void list(Call call) {
-        List<Json> nodes = nodes(call);
+        Json answer = call.api().get("/v2/nodes");
+        Json room = answer.get("room");
+        // Scripts expect a JSON array, so each of its items carries the cluster's room.
+        List<Json> nodes = answer.get("items").items().stream()
+                .map(node -> room.isNull() ? node : node.with("cluster_room", room))
+                .toList();
         List<String> columns = new ArrayList<>(List.of(COLUMNS));
         if (nodes.stream().anyMatch(node -> !node.get("zone").isNull())) {
             columns.add(columns.indexOf("ADDRESS=address"), "ZONE=zone");
+        }
+        if (!room.isNull()) {
+            columns.addAll(List.of("MEMORY=room.size_bytes", "ROOM=room.left_bytes"));
         }
         if (nodes.stream().anyMatch(node -> !node.get("drain_obstacle").isNull())) {
             columns.add("OBSTACLE=drain_obstacle");
         }
         call.output().list(nodes, columns.toArray(String[]::new));
+        if (call.output().isTable()) {
+            call.output().raw(RoomText.of(room));
+        }
     }
 
     static List<Json> nodes(Call call) {

@@ -26,7 +26,7 @@ final class Output {
     /**
      * Objects of one kind.
      *
-     * @param columns of a table, {@code TITLE=field} or {@code TITLE=field/field}; the other forms have every field
+     * @param columns of a table, each {@code TITLE=path} for {@link Json#at}; the other forms have every field
      */
     void list(List<Json> rows, String... columns) {
         if (isTable()) {

@@ -62,6 +62,7 @@ final class ServerCommands {
             List<Json> roles = new ArrayList<>();
             health.get("roles").fields().forEach((role, state) -> roles.add(state.with("role", role)));
             call.output().list(roles, "ROLE=role", "LIVE=live", "READY=ready", "DETAIL=detail");
+            call.output().raw(RoomText.of(health.get("room")));
             if (health.has("backup_copy_age_seconds")) {
                 long minutes = (long) health.get("backup_copy_age_seconds").number() / 60;
                 call.output()

@@ -92,6 +92,37 @@ class NodeCommandsTest {
         }
     }
 
+    private String nodesWith(int computeNodes, int unmeasured, int waiting, String survives) {
+        platform.answers.put(
+                "/v2/nodes", new Api.Answer(200, """
+                {"items": [{"name": "db1", "room": {"size_bytes": 6000000000, "left_bytes": 250000000}}, {"name": "gw"}],
+                 "room": {"compute_nodes": %d, "unmeasured_nodes": %d, "size_bytes": 8000000000, "left_bytes": 900000000,
+                  "waiting_wakes": %d, "survives_largest_node": "%s", "largest_node": "db1", "missing_bytes": 4500000000}}
+                """.formatted(computeNodes, unmeasured, waiting, survives)));
+        return platform.run("nodes").out();
+    }
+
+    @Test
+    void theListShowsTheRoomAndWhetherTheClusterWouldSurviveItsLargestNode() {
+        assertEquals("""
+                NAME  STATE  ROLES  ADDRESS  VERSION  DATABASES  DRAINED  SINCE  MEMORY  ROOM
+                db1   -      -      -        -        -          -        -      6.0 GB  250 MB
+                gw    -      -      -        -        -          -        -      -       -
+
+                Room left for databases: 900 MB of 8.0 GB. 3 wakes wait for room.
+                The cluster would not survive the loss of its largest node, db1: the others lack 4.5 GB.
+                """, nodesWith(2, 0, 3, "no"));
+        Json first =
+                Json.parse(platform.run("nodes", "-o", "json").out()).items().getFirst();
+        assertEquals(250e6, first.at("room.left_bytes").number());
+        assertEquals("no", first.at("cluster_room.survives_largest_node").text());
+
+        assertTrue(nodesWith(2, 0, 0, "yes").contains("8.0 GB.\nThe cluster would survive the loss"));
+        assertTrue(nodesWith(1, 0, 0, "single_node").contains("\nOnly one compute node takes databases"));
+        assertTrue(nodesWith(2, 1, 0, "unknown").contains("report their size.\nIt is unknown whether"));
+        assertTrue(nodesWith(0, 0, 0, "unknown").endsWith("\nNo compute node takes databases.\n"));
+    }
+
     private Outcome dsn(String form) {
         return platform.run("dsn", "acme/shop", "--all-gateways", "--as", form);
     }

@@ -7,7 +7,7 @@ import { contact, isLost } from './contact.js';
 import { damageView, loadDamage } from './damage.js';
 import { size } from './format.js';
 import { groupsView, loadGroups } from './groups.js';
-import { machineView, nodeStateView, timeView } from './machines.js';
+import { machineView, nodeStateView, roomView, timeView } from './machines.js';
 import { problemTitle } from './notice.js';
 import { poll } from './polling.js';
 import { failedView, listView, loadingView, update, why } from './ui.js';
@@ -90,6 +90,7 @@ export class ClusterPage {
         changed: () => this.load(),
       });
     return html`<h2>${t('machines')}</h2>
+      ${cluster.room && !isStale ? roomView(cluster.room) : nothing}
       <div class="machines">${repeat(sorted, ({ name }) => name, cardView)}</div>
       ${groupsView(this.groups, isStale)}
       ${storageView(cluster, isStale)}`;

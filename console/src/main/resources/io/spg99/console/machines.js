@@ -48,14 +48,32 @@ export function machineView(node, { report, problems, isStale, isAlone, changed 
       ${node.drained && !node.state.startsWith('drain') ? html`<small class="tag temporary">${t('n_drained')}</small>` : nothing}
     </p>
     ${node.drain_obstacle ? html`<p class="problem">${t('drain_obstacle')} <span lang="en">${node.drain_obstacle}</span></p>` : nothing}
-    ${report && !isGone ? gaugesView(report, troubled) : html`<p class="hint">${t('no_report')}</p>`}
+    ${report && !isGone ? gaugesView(report, node.room, troubled) : html`<p class="hint">${t('no_report')}</p>`}
     ${factsView(node, isGone ? undefined : report, troubled, isStale)}
     ${mayManageNodes() ? actionsView(node, isAlone, changed) : nothing}
   </section>`;
 }
 
-/** @param {NodeReport} report @param {string[]} troubled the kinds of the node's problems */
-function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_bytes: used, disks }, troubled) {
+/** @param {import('./types.js').ClusterRoom} room */
+export function roomView(room) {
+  if (room.compute_nodes === 0) {
+    return html`<p class="room problem">${t('room_no_nodes')}</p>`;
+  }
+  const survival = room.survives_largest_node;
+  return html`<p class="room" data-survives=${survival}>
+    ${t('room')}: ${roomLeft(room)}.
+    ${room.waiting_wakes > 0 ? t('room_waiting', { count: count(room.waiting_wakes) }) : nothing}
+    <span class=${survival === 'no' ? 'problem' : ''}>${t(`survives_${survival}`, { name: room.largest_node, missing: size(room.missing_bytes) })}</span>
+  </p>`;
+}
+
+/** @param {import('./types.js').NodeRoom} room of a node or of the cluster */
+function roomLeft({ left_bytes, size_bytes }) {
+  return t('free_of', { free: size(left_bytes), total: size(size_bytes) });
+}
+
+/** @param {NodeReport} report @param {ClusterNode['room']} room @param {string[]} troubled the kinds of the node's problems */
+function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_bytes: used, disks }, room, troubled) {
   const percent = new Intl.NumberFormat(language, { style: 'percent' }).format(load);
   /** @param {NodeReport['disks'][0]} disk */
   const usedShare = ({ free_bytes, total_bytes }) => 1 - free_bytes / total_bytes;
@@ -63,6 +81,7 @@ function gaugesView({ cpus, cpu_load: load, memory_bytes: memory, memory_used_by
   return html`<dl class="gauges">
     ${gaugeView(t('cpu_load'), t('load_of', { percent, cpus: count(cpus) }), load)}
     ${gaugeView(t('memory'), t('used_of', { used: size(used), total: size(memory) }), used / memory)}
+    ${room ? gaugeView(t('room'), roomLeft(room), 1 - room.left_bytes / room.size_bytes) : nothing}
     ${disks.map((disk) =>
       gaugeView(
         t('disk', disk),

@@ -327,6 +327,24 @@
  * @property {string} [drain_obstacle] why its drain cannot finish
  * @property {string | null} [zone]
  * @property {number | null} databases
+ * @property {NodeRoom} [room]
+ */
+
+/**
+ * @typedef {object} NodeRoom a compute node's memory for PostgreSQL servers
+ * @property {number} size_bytes
+ * @property {number} left_bytes
+ */
+
+/**
+ * @typedef {object} ClusterRoom the memory for PostgreSQL servers on the nodes that take databases
+ * @property {number} compute_nodes
+ * @property {number} size_bytes
+ * @property {number} left_bytes
+ * @property {number} waiting_wakes
+ * @property {'yes' | 'no' | 'single_node' | 'unknown'} survives_largest_node
+ * @property {string | null} largest_node
+ * @property {number} missing_bytes
  */
 
 /**
@@ -349,6 +367,7 @@
  * @property {{id: string, node: string | null, group?: number, reachable: boolean, lag_bytes: number | null}[]} safekeepers
  * @property {number} snapshot_lag_bytes
  * @property {number} archive_lag_seconds
+ * @property {ClusterRoom} [room]
  */
 
 /**

@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.SystemDatabase;
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.ComputeGeneration;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.GenerationCommand;
@@ -37,6 +38,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
     private final ActorSystem<?> system;
     private final NodeStates states;
     private final Placement placement;
+    private final MemoryLedger memory;
     private final ActorRef<GenerationHost.Request> host;
 
     private Set<HostedRun> hosted = Set.of();
@@ -53,6 +55,7 @@ final class DatabaseMoves implements GenerationHost.Listener {
         this.system = node.system();
         this.states = new NodeStates(node.resources().storage().builds()::names, Optional.of(compute.memory()));
         this.placement = new Placement(here, states, isSystem);
+        this.memory = compute.memory();
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");
         node.spawn(placement.follow(Optional.of(host.narrow())), "placement");
     }
@@ -63,6 +66,10 @@ final class DatabaseMoves implements GenerationHost.Listener {
 
     NodeStates states() {
         return states;
+    }
+
+    MemoryLedger memory() {
+        return memory;
     }
 
     /** Must precede {@link #set} and {@link #awaitEnd}. */

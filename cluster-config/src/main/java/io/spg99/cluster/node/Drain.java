@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.database.Evacuation;
 import io.spg99.lifecycle.database.NodeStates;
 import java.time.Duration;
@@ -93,6 +94,11 @@ final class Drain {
         return moves.map(started ->
                         started.databases(mode() instanceof Evacuation.Draining).size())
                 .orElse(0);
+    }
+
+    /** Returns empty on a node without the compute role, and until that role hosts databases. */
+    synchronized Optional<MemoryLedger> memory() {
+        return moves.map(DatabaseMoves::memory);
     }
 
     /** Drains the node for a stop. The result completes or fails within a limit, whether or not all has moved. */

@@ -73,6 +73,7 @@ final class NodeList implements ClusterNodes {
                 drain::databases,
                 drain::check,
                 () -> drain.reasons().isEmpty(),
+                drain::memory,
                 records -> Blocking.run(blocking, () -> {
                     if (file.isPresent()) {
                         file.get().write(records);

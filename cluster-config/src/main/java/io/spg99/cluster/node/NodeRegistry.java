@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.node.NodeTable.Load;
 import io.spg99.cluster.node.Presence.Stage;
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
@@ -74,6 +75,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
      * @param databases how many are awake on this node
      * @param check     tells how far the drain of this node has come
      * @param accepting whether this node takes new databases
+     * @param memory    the ledger of this node, if it runs databases
      * @param store     writes this node's copy, off the actor
      * @param publish   is given the table after each change
      */
@@ -82,6 +84,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
             IntSupplier databases,
             Supplier<DrainCheck.Result> check,
             BooleanSupplier accepting,
+            Supplier<Optional<MemoryLedger>> memory,
             Function<NodeRecords, CompletionStage<?>> store,
             Consumer<NodeTable> publish,
             InstantSource clock) {}
@@ -254,11 +257,14 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         if (drain.finished()) {
             drainedSince = last == null || last.drainedSince() == 0 ? now() : last.drainedSince();
         }
+        Optional<MemoryLedger> memory = ports.memory().get();
         Load load = new Load(
                 ports.databases().getAsInt(),
                 ports.accepting().getAsBoolean(),
                 drainedSince,
-                drain.obstacle().orElse(null));
+                drain.obstacle().orElse(null),
+                memory.map(MemoryLedger::room).orElse(null),
+                memory.map(MemoryLedger::refusals).orElse(0L));
         loads.put(self.uid(), load);
         Report report =
                 new Report(self.uid(), load, records.digest(), getContext().getSelf());

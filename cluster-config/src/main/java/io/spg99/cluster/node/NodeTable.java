@@ -3,11 +3,13 @@ package io.spg99.cluster.node;
 import io.spg99.cluster.node.NodeRecords.Entry;
 import io.spg99.cluster.node.Presence.Facts;
 import io.spg99.cluster.node.Presence.Stage;
+import io.spg99.compute.capacity.Room;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.NoSuchNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
 import io.spg99.lifecycle.http.ClusterNodes.Refused;
+import io.spg99.lifecycle.http.NodeRoom;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -32,12 +34,16 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
      * @param accepting    whether it takes new databases
      * @param drainedSince when its drain finished, in milliseconds of the epoch; otherwise 0
      * @param obstacle     why its drain cannot finish; null if it can, and from an earlier release
+     * @param room         null if it runs no databases, and from an earlier release
+     * @param refusals     how many of its wakes have given up waiting for room
      */
     record Load(
             int databases,
             boolean accepting,
             long drainedSince,
-            @Nullable String obstacle) {}
+            @Nullable String obstacle,
+            @Nullable Room room,
+            long refusals) {}
 
     private record Row(ClusterNode node, Facts facts, Optional<SeenMember> member) {}
 
@@ -162,11 +168,26 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
         Optional<Integer> databases = load(member)
                 .filter(load -> member.reachable() && member.facts().has(Role.COMPUTE))
                 .map(Load::databases);
-        ClusterNode node = node(member.name(), member.facts(), state, since, drained, databases);
+        ClusterNode node = node(member.name(), member.facts(), state, since, drained, databases)
+                .withRoom(room(member).orElse(null));
         if (state.equals("draining")) {
             node = node.withDrainObstacle(load(member).map(Load::obstacle).orElse(null));
         }
         return new Row(node, member.facts(), Optional.of(member));
+    }
+
+    private Optional<NodeRoom> room(SeenMember member) {
+        return load(member)
+                .filter(load -> member.reachable())
+                .flatMap(load -> Optional.ofNullable(load.room())
+                        .map(room -> new NodeRoom(
+                                room.size(),
+                                room.used(),
+                                room.idle(),
+                                room.left(),
+                                room.waiting(),
+                                load.refusals(),
+                                takesDatabases(member))));
     }
 
     private Row absent(String name, Entry entry) {

@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.cluster.node.NodeTable.Load;
 import io.spg99.cluster.node.Presence.Facts;
 import io.spg99.cluster.node.Presence.Stage;
+import io.spg99.compute.capacity.Room;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
+import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.NoSuchNode;
+import io.spg99.lifecycle.http.NodeRoom;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -104,8 +107,24 @@ class NodeRecordsTest {
         assertEquals("[db1 up 10, db2 draining 20]", shown(table(drained, DB1, DB2)));
         assertEquals(
                 "[db1 up 10, db2 drained 25]",
-                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25, null)), true)));
+                shown(new NodeTable(drained, members, Map.of(2L, new Load(0, false, 25, null, null, 0)), true)));
         assertEquals("[db1 up 10, db2 up 21]", shown(table(drained.withDrained("db2", false, 5), DB1, DB2)));
+    }
+
+    @Test
+    void aNodeShowsItsRoomWhileItIsReachable() {
+        Map<Long, Load> loads = Map.of(2L, new Load(3, true, 0, null, new Room(1000, 500, 100, 2), 7));
+        List<ClusterNode> nodes = new NodeTable(BOTH, List.of(DB1, DB2), loads, true).nodes();
+        assertNull(nodes.getFirst().room());
+        assertEquals(
+                new NodeRoom(1000, 500, 100, 500, 2, 7, true), nodes.getLast().room());
+
+        NodeTable drained = new NodeTable(BOTH.withDrained("db2", true, 20), List.of(DB1, DB2), loads, true);
+        assertEquals(
+                new NodeRoom(1000, 500, 100, 500, 2, 7, false),
+                drained.nodes().getLast().room());
+        NodeTable lost = new NodeTable(BOTH, List.of(DB1, DB2.withReachable(false, 20)), loads, true);
+        assertNull(lost.nodes().getLast().room());
     }
 
     @Test
@@ -115,7 +134,8 @@ class NodeRecordsTest {
         assertRefused(last, table(BOTH, DB1), "db1", Change.DRAIN);
         assertRefused(last, table(BOTH, DB1, DB2.withReachable(false, 20)), "db1", Change.DRAIN);
         assertRefused(last, table(BOTH.withDrained("db2", true, 20), DB1, DB2), "db1", Change.DRAIN);
-        NodeTable unfit = new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0, null)), true);
+        NodeTable unfit =
+                new NodeTable(BOTH, List.of(DB1, DB2), Map.of(2L, new Load(0, false, 0, null, null, 0)), true);
         assertRefused(last, unfit, "db1", Change.DRAIN);
 
         Facts earlier = new Facts("host3:17355", List.of("gateway"), "0.9", false, 0, "");

@@ -12,19 +12,31 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodes the members that send reports, by name
  * @param backupCopyAgeSeconds since the last good pass of {@code spg99 backup copy} began; null if there was none
+ * @param room  null if no compute node reports its size
  */
 public record ClusterFigures(
         List<NodeFigures> nodes,
         List<SafekeeperFigures> safekeepers,
         long snapshotLagBytes,
         double archiveLagSeconds,
-        @Nullable Long backupCopyAgeSeconds) {
+        @Nullable Long backupCopyAgeSeconds,
+        @Nullable ClusterRoom room) {
 
     public static final ClusterFigures NONE = new ClusterFigures(List.of(), List.of(), 0, 0);
 
     public ClusterFigures {
         nodes = List.copyOf(nodes);
         safekeepers = List.copyOf(safekeepers);
+    }
+
+    /** The figures of a platform whose nodes report no size. */
+    public ClusterFigures(
+            List<NodeFigures> nodes,
+            List<SafekeeperFigures> safekeepers,
+            long snapshotLagBytes,
+            double archiveLagSeconds,
+            @Nullable Long backupCopyAgeSeconds) {
+        this(nodes, safekeepers, snapshotLagBytes, archiveLagSeconds, backupCopyAgeSeconds, null);
     }
 
     /** The figures of a platform without a copy of its bucket. */

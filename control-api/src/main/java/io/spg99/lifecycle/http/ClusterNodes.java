@@ -105,6 +105,7 @@ public interface ClusterNodes {
      * @param databases how many are awake on it; null if it is no running compute node, or does not report them
      * @param zone    null if it has none
      * @param drainObstacle why a node that is {@code draining} cannot finish, and what to do; otherwise null
+     * @param room    null if it is no running compute node, or does not report its size
      */
     record ClusterNode(
             String name,
@@ -118,10 +119,28 @@ public interface ClusterNodes {
             @Nullable String zone,
 
             @JsonProperty("drain_obstacle") @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
-            String drainObstacle) {
+            String drainObstacle,
+
+            @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable
+            NodeRoom room) {
 
         public ClusterNode {
             roles = List.copyOf(roles);
+        }
+
+        /** A node that does not report its size. */
+        public ClusterNode(
+                String name,
+                String address,
+                List<String> roles,
+                String version,
+                String state,
+                Instant since,
+                boolean drained,
+                @Nullable Integer databases,
+                @Nullable String zone,
+                @Nullable String drainObstacle) {
+            this(name, address, roles, version, state, since, drained, databases, zone, drainObstacle, null);
         }
 
         /** A node without an obstacle to its drain. */
@@ -139,7 +158,13 @@ public interface ClusterNodes {
         }
 
         public ClusterNode withDrainObstacle(@Nullable String obstacle) {
-            return new ClusterNode(name, address, roles, version, state, since, drained, databases, zone, obstacle);
+            return new ClusterNode(
+                    name, address, roles, version, state, since, drained, databases, zone, obstacle, room);
+        }
+
+        public ClusterNode withRoom(@Nullable NodeRoom reported) {
+            return new ClusterNode(
+                    name, address, roles, version, state, since, drained, databases, zone, drainObstacle, reported);
         }
 
         /** A node without a zone. */

@@ -28,6 +28,7 @@ record ClusterRoutes(Health health) {
         json.put("snapshot_lag_bytes", figures.snapshotLagBytes());
         json.put("archive_lag_seconds", figures.archiveLagSeconds());
         Optional.ofNullable(figures.backupCopyAgeSeconds()).ifPresent(age -> json.put("backup_copy_age_seconds", age));
+        Optional.ofNullable(figures.room()).ifPresent(room -> json.put("room", room));
         return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
     }
 }

@@ -56,7 +56,10 @@ public interface Health {
         ZONE,
         IMPORT,
         DRAIN,
-        BACKUP_COPY;
+        BACKUP_COPY,
+        CLUSTER_FULL,
+        CLUSTER_NEARLY_FULL,
+        NO_ROOM_FOR_FAILOVER;
 
         @JsonValue
         public String word() {

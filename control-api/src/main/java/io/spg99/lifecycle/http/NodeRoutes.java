@@ -139,7 +139,11 @@ final class NodeRoutes {
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", nodes.all())));
+        List<ClusterNodes.ClusterNode> all = nodes.all();
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("items", all);
+        ClusterRoom.of(all).ifPresent(room -> json.put("room", room));
+        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
     }
 
     private CompletionStage<HttpResponse> storage(ApiRequest request) {

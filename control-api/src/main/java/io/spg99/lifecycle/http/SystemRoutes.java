@@ -76,6 +76,7 @@ final class SystemRoutes {
         json.put("problems", problems);
         Optional.ofNullable(health.figures().backupCopyAgeSeconds())
                 .ifPresent(age -> json.put("backup_copy_age_seconds", age));
+        Optional.ofNullable(health.figures().room()).ifPresent(room -> json.put("room", room));
         json.put("live", live);
         json.put("ready", ready);
         json.put("roles", roles);

@@ -239,6 +239,8 @@ class ConsolePagesIT {
                 ".machine[data-state=up] h3",
                 dev.api().get("/v2/nodes").body().at("/items/0/name").asText());
         browser.see(".machine .gauges", " free of ");
+        browser.see(".machine .gauges", "Room for databases");
+        browser.see(".room", "Only one compute node takes databases");
         browser.see(
                 ".machine .facts",
                 dev.api().get("/v2/nodes").body().requiredAt("/items/0/version").asText());
@@ -318,6 +320,10 @@ class ConsolePagesIT {
         Map<String, ?> stuck =
                 Map.of("name", "db2", "roles", List.of("compute"), "state", "draining", "drain_obstacle", NASTY);
         ObjectNode cluster = (ObjectNode) dev.api().get("/v2/cluster").body();
+        cluster.withObject("/room")
+                .put("compute_nodes", 2)
+                .put("survives_largest_node", "no")
+                .put("largest_node", NASTY);
         cluster.put("status", "degraded").putPOJO("problems", problems);
         page("#/databases");
         try (StagedAnswers answers = new StagedAnswers(browser)) {
@@ -335,6 +341,7 @@ class ConsolePagesIT {
                             .asText());
             browser.see(".machine[data-state=down] h3", NASTY);
             browser.see(".machine[data-state=draining] .problem", "The drain cannot finish: " + NASTY);
+            browser.see(".room .problem", "would not survive the loss of its largest node, " + NASTY);
             check();
 
             answers.give("/v2/nodes/db1/drain", drained);

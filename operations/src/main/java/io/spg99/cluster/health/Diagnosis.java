@@ -5,6 +5,7 @@ import io.spg99.lifecycle.http.ClusterFigures.DiskFigures;
 import io.spg99.lifecycle.http.ClusterFigures.NodeFigures;
 import io.spg99.lifecycle.http.ClusterFigures.SafekeeperFigures;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
+import io.spg99.lifecycle.http.ClusterRoom;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.StoreReport;
@@ -273,7 +274,8 @@ final class Diagnosis {
                 fresh().mapToDouble(report -> report.lag().archiveSeconds())
                         .max()
                         .orElse(0),
-                backupCopy().map(copy -> copy.ageSeconds(now)).orElse(null));
+                backupCopy().map(copy -> copy.ageSeconds(now)).orElse(null),
+                ClusterRoom.of(view.nodes()).orElse(null));
     }
 
     private static NodeFigures figures(Received received) {

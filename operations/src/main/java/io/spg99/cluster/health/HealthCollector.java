@@ -47,7 +47,11 @@ public final class HealthCollector {
      * @param homes   see {@link Diagnosis#homes}
      */
     private record State(
-            Map<Long, Received> reports, Map<String, String> homes, boolean storageWorks, ProblemHistory history) {}
+            Map<Long, Received> reports,
+            Map<String, String> homes,
+            boolean storageWorks,
+            RoomFaults room,
+            ProblemHistory history) {}
 
     private final ActorContext<Message> context;
     private final Ports ports;
@@ -64,7 +68,8 @@ public final class HealthCollector {
                     .receptionist()
                     .tell(Receptionist.register(KEY, context.getSelf().narrow()));
             timers.startTimerWithFixedDelay(Tick.INSTANCE, INTERVAL);
-            return new HealthCollector(context, ports).in(new State(Map.of(), Map.of(), false, ProblemHistory.EMPTY));
+            return new HealthCollector(context, ports)
+                    .in(new State(Map.of(), Map.of(), false, RoomFaults.NONE, ProblemHistory.EMPTY));
         }));
         return Behaviors.supervise(collecting).onFailure(SupervisorStrategy.restart());
     }
@@ -85,7 +90,7 @@ public final class HealthCollector {
         Map<Long, Received> reports = new HashMap<>(state.reports());
         reports.put(
                 report.member(), new Received(report, ports.clock().instant().truncatedTo(ChronoUnit.MILLIS)));
-        return new State(Map.copyOf(reports), state.homes(), state.storageWorks(), state.history());
+        return new State(Map.copyOf(reports), state.homes(), state.storageWorks(), state.room(), state.history());
     }
 
     private State onTick(State state) {
@@ -104,9 +109,12 @@ public final class HealthCollector {
         ports.result().backupCopy().judge(diagnosis.backupCopy(), now).ifPresent(faults::add);
         ClusterFigures figures = diagnosis.figures();
         faults.addAll(ZoneFaults.find(view.nodes(), figures.safekeepers()));
+        RoomFaults room = state.room().next(view.nodes(), now);
+        faults.addAll(room.faults());
         ProblemHistory history = state.history().next(faults, now);
         history.logChanges(state.history(), context.getLog());
         ports.result().publish(history.problems(), figures, view.nodes());
-        return new State(Map.copyOf(reports), diagnosis.homes(), diagnosis.objectStorageWorksSomewhere(), history);
+        return new State(
+                Map.copyOf(reports), diagnosis.homes(), diagnosis.objectStorageWorksSomewhere(), room, history);
     }
 }

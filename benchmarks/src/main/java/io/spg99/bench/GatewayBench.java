@@ -151,6 +151,10 @@ final class GatewayBench extends Benchmark {
 
     /** @param more options of {@link GatewayProcess} */
     static Process startGateway(LocalPostgres server, Path pki, String... more) throws IOException {
+        return JavaProcess.start(gatewayCommand(server, pki, more));
+    }
+
+    static List<String> gatewayCommand(LocalPostgres server, Path pki, String... more) {
         List<String> command = new ArrayList<>(List.of(
                 "bench",
                 "gateway-process",
@@ -160,11 +164,15 @@ final class GatewayBench extends Benchmark {
                 "--password=" + PASSWORD,
                 "--connections=" + SERVER_CONNECTIONS));
         command.addAll(List.of(more));
-        return JavaProcess.start(command);
+        return command;
     }
 
     static int port(Process gateway) {
-        return Integer.parseInt(ProcessOutput.of(gateway).awaitValue(GatewayProcess.READY, ';', START_LIMIT));
+        return port(ProcessOutput.of(gateway));
+    }
+
+    static int port(ProcessOutput gateway) {
+        return Integer.parseInt(gateway.awaitValue(GatewayProcess.READY, ';', START_LIMIT));
     }
 
     private static Peer gatewayPeer(Process gateway) {

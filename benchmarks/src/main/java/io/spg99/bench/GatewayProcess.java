@@ -34,6 +34,9 @@ final class GatewayProcess implements Runnable {
     /** Followed by the port it listens on. */
     static final String READY = "gateway_port=";
 
+    /** Printed when the whole heap has been collected, which a byte on standard input asks for. */
+    static final String COLLECTED = "heap_collected";
+
     private static final String DATABASE_ID = "bench";
     private static final Duration TTL = Duration.ofHours(1);
 
@@ -55,7 +58,7 @@ final class GatewayProcess implements Runnable {
     @Option(names = "--threads", description = "Threads for clients (default: one per processor).")
     private int threads;
 
-    /** Returns at once; the listener keeps the process. */
+    /** Returns when the benchmark closes standard input. */
     @Override
     public void run() {
         try {
@@ -68,7 +71,10 @@ final class GatewayProcess implements Runnable {
                     .toCompletableFuture()
                     .join();
             System.out.println(READY + server.port() + ";");
-            System.in.read(); // until the benchmark ends
+            while (System.in.read() >= 0) {
+                System.gc();
+                System.out.println(COLLECTED);
+            }
         } catch (IOException e) {
             throw new IllegalStateException("the Gateway did not start: " + e.getMessage(), e);
         }

@@ -114,7 +114,8 @@ networkPolicy:
 
 # Lines for the file of every node; see docs/reference/settings.md. They go into a ConfigMap, so put no secrets here.
 settings: ""
-javaOptions: -Xmx1g
+# Options for every JVM. Without -Xmx or a collector here, a node chooses them from its role and its memory limit.
+javaOptions: ""
 # More environment variables for every node, as in a container's env. Keep the keys of the bucket out of them.
 extraEnv: []
 podAnnotations: {}

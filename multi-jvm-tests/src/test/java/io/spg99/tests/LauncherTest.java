@@ -386,6 +386,53 @@ class LauncherTest {
         assertRunBy(25, run("dev"));
     }
 
+    /** Returns the options that follow the file of options, in the command's call of Java. */
+    private String addedOptions(String... arguments) throws Exception {
+        assertEquals(7, run(arguments).exitCode());
+        return calls().getLast().replaceFirst("^\\S+ @\\S+ ?(.*?) ?io.spg99.cluster.cli.Main .*", "$1");
+    }
+
+    @Test
+    void givenANodesFile_whenItStarts_thenItGetsTheChosenHeapAndCollectorUnlessTheOperatorNamesOthers()
+            throws Exception {
+        Path java = jdk("usr/lib/jvm/java-25", 25).resolve("bin/java");
+        program(
+                java,
+                Files.readString(java)
+                        .replace(
+                                "*--train*) ;;",
+                                "*--train*) ;; *JvmChoice*) printf '[warning] -Xshare\\n-Xmx4096m\\n-XX:+UseG1GC\\n' ;;"));
+        String file = Files.createFile(machine.resolve("a node.conf")).toString();
+        String chosen = "-Xmx4096m -XX:-UseSerialGC -XX:+UseG1GC";
+        assertEquals(chosen, addedOptions("node", "--config", file));
+        assertEquals(chosen, addedOptions("doctor", "--config=" + file));
+        assertEquals("", addedOptions("dev", "--config", file));
+
+        environment.put("SPG99_JAVA_OPTS", "-Xmx2g");
+        assertEquals(chosen + " -Xmx2g", addedOptions("node", "--config", file));
+        environment.put("SPG99_JAVA_OPTS", "-XX:+UseZGC");
+        assertEquals("-Xmx4096m -XX:-UseSerialGC -XX:+UseZGC", addedOptions("node", "--config", file));
+        assertEquals("-XX:-UseSerialGC -XX:+UseZGC", addedOptions("dev"));
+        Path own = Files.writeString(machine.resolve("options"), "-Xmx2g\n\"-XX:+UseParallelGC\"\n");
+        environment.put("SPG99_JAVA_OPTS", "@" + own);
+        assertEquals("-XX:-UseSerialGC @" + own, addedOptions("node", "--config", file));
+    }
+
+    @Test
+    void givenARealJava_whenANodeStarts_thenTheChoiceIsMadeFromItsFile() throws Exception {
+        Path java = jdk("usr/lib/jvm/java-25", 25).resolve("bin/java");
+        String real = "*JvmChoice*) shift; exec '%s/bin/java' -cp '%s' \"$@\" ;;"
+                .formatted(System.getProperty("java.home"), System.getProperty("java.class.path"));
+        program(java, Files.readString(java).replace("*--train*) ;;", "*--train*) ;; " + real));
+        environment.put("ROLES", "gateway");
+        Path file = Files.writeString(
+                machine.resolve("node.conf"), "spg99.node.roles = ${ROLES}\nspg99.cluster.seeds = [\"db1:17355\"]");
+
+        String options = addedOptions("node", "--config", file.toString());
+
+        assertTrue(options.matches("-Xmx[0-9]+m -XX:-UseSerialGC -XX:\\+Use(G1|Serial)GC"), options);
+    }
+
     private void node(String work) throws IOException {
         Path home = jdk("usr/lib/jvm/java-25", 25);
         program(home.resolve("bin/java"), """

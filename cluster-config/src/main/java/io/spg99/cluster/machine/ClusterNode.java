@@ -2,6 +2,7 @@ package io.spg99.cluster.machine;
 
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.dev.FirstKeys;
+import io.spg99.cluster.doctor.JavaHeap;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
@@ -118,6 +119,7 @@ public final class ClusterNode {
     private void run() throws IOException {
         requireJoined();
         requirePorts();
+        log.info("this node has {}", JavaHeap.ofThisProcess().describe());
         if (file.roles().contains(Role.CONTROL)) {
             FirstKeys.ensure(directory, say);
             // Written before the start, because 'spg99 token create' needs it and the start may wait for other nodes.

@@ -93,6 +93,21 @@ class DoctorTest {
     }
 
     @Test
+    void givenAHeap_whenItLeavesTooLittleForTheRoles_thenALowerLimitIsNamed() throws IOException {
+        JavaHeap heap = new JavaHeap(2L << 30, "G1");
+        assertFinds(
+                List.of(new MemoryCheck(node("gateway", "")).judge(heap, 3L << 30)),
+                Status.OK,
+                "3072 MiB of memory, a Java heap of up to 2048 MiB and the G1 collector",
+                "");
+        assertFinds(
+                List.of(new MemoryCheck(node("compute", "")).judge(heap, 3L << 30)),
+                Status.WARNING,
+                "too little",
+                "-Xmx1536m");
+    }
+
+    @Test
     void givenAFirewall_whenAPeerIsChecked_thenTheDroppedPortIsNamed() throws IOException {
         Target target = node("control", "compute.ports = \"20000-20999\"");
         Map<String, String> hosts = Map.of("db2", "192.0.2.2");

@@ -9,9 +9,14 @@ import java.util.List;
  * Finds the memory that this process and its children may use together. The JVM's own figure will not do: before JDK 24
  * it misses the limit of a parent cgroup, where systemd puts {@code MemoryMax} under {@code DelegateSubgroup}.
  */
-final class MachineMemory {
+public final class MachineMemory {
 
     private MachineMemory() {}
+
+    /** Returns the result of {@link #of} for this process. Blocks. */
+    public static long ofThisProcess() throws IOException {
+        return of(Path.of("/"));
+    }
 
     /** Returns the machine's memory in bytes, or the lowest limit of the process's cgroups and their parents. */
     static long of(Path root) throws IOException {

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 final class Terminal {
 
     /** The launcher lowers the compilers' priority because of the second one, and the first must not wait. */
-    private static final String JAVA_OPTIONS = "-Xmx400m -XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-15";
+    private static final String JAVA_OPTIONS =
+            "-Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-15";
 
     private final List<String> wrapper;
     private final Path home;

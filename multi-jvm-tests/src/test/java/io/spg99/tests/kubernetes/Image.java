@@ -29,7 +29,8 @@ record Image(Path root, List<String> names, JsonNode config) {
     private static final String SHARED = "/opt/shared";
 
     private static final String SMALL_JVM =
-            "-Xmx400m -XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-15 -Dspg99.prepared=" + SHARED;
+            "-Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompilerThreadPriority=-15 -Dspg99.prepared="
+                    + SHARED;
 
     private static final String CLASSES = SHARED + "/classes.aot";
 

@@ -36,6 +36,7 @@ public final class Doctor {
         checks.add(new PortCheck(target, network));
         checks.add(new BucketCheck(target, true, clock));
         checks.add(new DiskCheck(target));
+        checks.add(new MemoryCheck(target));
         checks.add(new CgroupCheck(target));
         checks.add(new ConfinementCheck(target));
         checks.add(new BuildCheck(target, BuildDirectories.ofThisProcess()));

@@ -192,6 +192,7 @@ class CapacityIT {
                 .toList();
         assertTrue(field(refused.getFirst(), "last_error").contains("free memory"));
         assertGrowthIsPostponed(book("large"));
+        assertHealthReportsAFullCluster();
 
         for (Connection connection : busy.values()) {
             connection.commit();
@@ -216,6 +217,23 @@ class CapacityIT {
             assertFalse(Files.readString(directory.resolve(node + "/logs/spg99.log"))
                     .contains("exited unexpectedly"));
         }
+    }
+
+    private void assertHealthReportsAFullCluster() {
+        Awaitility.await("health reports the full cluster")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> {
+                    JsonNode health = api.get("/v2/health").body();
+                    assertTrue(health.path("problems").toString().contains("cluster_full"), health::toString);
+                    JsonNode room = health.path("room");
+                    assertEquals(
+                            (long) (SMALL_MIB + LARGE_MIB) << 20,
+                            room.path("size_bytes").asLong(),
+                            room::toString);
+                    assertEquals("large", room.path("largest_node").asText());
+                    assertEquals("no", room.path("survives_largest_node").asText(), room::toString);
+                });
     }
 
     private void assertGrowthIsPostponed(String database) {

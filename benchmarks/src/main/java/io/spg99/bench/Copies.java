@@ -142,8 +142,10 @@ final class Copies {
                 String table = tables.getString(1);
                 String columns = tables.getString(3);
                 StringWriter rows = new StringWriter();
-                String select = "SELECT %s FROM %s WHERE %s LIKE '%%%s'"
-                        .formatted(columns, table, tables.getString(2), original.id());
+                // The journal refuses an event that comes after a later one.
+                String order = columns.contains("sequence_number") ? " ORDER BY sequence_number" : "";
+                String select = "SELECT %s FROM %s WHERE %s LIKE '%%%s'%s"
+                        .formatted(columns, table, tables.getString(2), original.id(), order);
                 if (manager.copyOut("COPY (" + select + ") TO STDOUT", rows) > 0) {
                     write(rows.toString(), manager.copyIn("COPY %s (%s) FROM STDIN".formatted(table, columns)));
                 }

@@ -1,5 +1,6 @@
 package io.spg99.cluster.journal;
 
+import io.spg99.lifecycle.database.event.DatabaseEvent;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,7 @@ import java.sql.Statement;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Makes pekko-persistence-jdbc's tables, from the script that its jar carries. */
+/** Creates pekko-persistence-jdbc's tables from the script in its jar, and the trigger that allows deleting events. */
 public final class JournalSchema {
 
     private static final String SCRIPT = "/schema/postgres/postgres-create-schema.sql";
@@ -21,10 +22,45 @@ public final class JournalSchema {
     /** The script's indexes cannot be made twice; and CONCURRENTLY has no use on empty tables. */
     private static final Pattern INDEX = Pattern.compile("^CREATE (UNIQUE )?INDEX (?:CONCURRENTLY )?(?!IF )");
 
+    /**
+     * The journal's key stops an actor whose successor has written an event. That event may be deleted by now, so the
+     * trigger refuses every number up to the highest. It also reduces a purged database to its last event.
+     */
+    private static final String TRIGGER = """
+            DO $do$
+            BEGIN
+                IF to_regproc('public.before_event') IS NOT NULL THEN
+                    RETURN;
+                END IF;
+                CREATE FUNCTION public.before_event() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off AS $$
+                BEGIN
+                    IF EXISTS (SELECT FROM public.event_journal
+                               WHERE persistence_id = NEW.persistence_id AND sequence_number >= NEW.sequence_number) THEN
+                        RAISE unique_violation USING MESSAGE = 'the sequence number of the event is taken';
+                    END IF;
+                    IF NEW.event_ser_manifest = '%s' THEN
+                        DELETE FROM public.event_journal WHERE persistence_id = NEW.persistence_id;
+                        DELETE FROM public.snapshot WHERE persistence_id = NEW.persistence_id;
+                    END IF;
+                    RETURN NEW;
+                END $$;
+                CREATE TRIGGER before_event BEFORE INSERT ON public.event_journal
+                    FOR EACH ROW EXECUTE FUNCTION public.before_event();
+            END $do$""".formatted(DatabaseEvent.DatabaseDeleted.class.getName());
+
     private JournalSchema() {}
 
-    /** Makes the tables unless they are there. */
+    /** Creates what is missing. */
     public static void create(Connection connection) throws SQLException, IOException {
+        create(connection, true);
+    }
+
+    /** Leaves the trigger out, for a copy of another journal, whose events come in any order. */
+    public static void createTables(Connection connection) throws SQLException, IOException {
+        create(connection, false);
+    }
+
+    private static void create(Connection connection, boolean withTrigger) throws SQLException, IOException {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_lock(" + ADVISORY_LOCK + ")");
             try {
@@ -32,6 +68,9 @@ public final class JournalSchema {
                     for (String sql : statements()) {
                         statement.execute(sql);
                     }
+                }
+                if (withTrigger) {
+                    statement.execute(TRIGGER);
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + ADVISORY_LOCK + ")");

@@ -77,16 +77,29 @@ public final class PatientJournal extends JdbcAsyncWriteJournal {
     private CompletionStage<Seq<Try<BoxedUnit>>> resolve(
             Seq<AtomicWrite> messages, AtomicWrite first, Throwable failure) {
         PersistentRepr event = first.payload().head();
+        return FutureConverters.asJava(journalDao().highestSequenceNr(event.persistenceId(), 0))
+                .thenCompose(highest -> (Long) highest < event.sequenceNr()
+                        ? write(messages, first)
+                        : isStored(event)
+                                .thenCompose(stored -> stored
+                                        ? CompletableFuture.completedStage(NOTHING_REJECTED)
+                                        : CompletableFuture.failedStage(failure)));
+    }
+
+    /** An event that was deleted counts as another writer's, because its own writer still waits for this write. */
+    private CompletionStage<Boolean> isStored(PersistentRepr event) {
         return journalDao()
                 .messages(event.persistenceId(), event.sequenceNr(), event.sequenceNr(), 1)
                 .asJava()
                 .map(found -> found.get()._1().writerUuid())
                 .runWith(Sink.headOption(), mat())
-                .thenCompose(writer -> writer.<CompletionStage<Seq<Try<BoxedUnit>>>>map(
-                                uuid -> uuid.equals(event.writerUuid())
-                                        ? CompletableFuture.completedStage(NOTHING_REJECTED)
-                                        : CompletableFuture.failedStage(failure))
-                        .orElseGet(() -> write(messages, first)));
+                .thenApply(writer -> writer.filter(event.writerUuid()::equals).isPresent());
+    }
+
+    @Override
+    public Future<BoxedUnit> asyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+        return FutureConverters.asScala(JournalRetry.untilDone(
+                () -> FutureConverters.asJava(super.asyncDeleteMessagesTo(persistenceId, toSequenceNr))));
     }
 
     private static <T> Seq<T> each(Seq<T> all, UnaryOperator<T> change) {

@@ -93,7 +93,7 @@ public final class CarryOver {
     }
 
     static void carry(Connection from, Connection system) throws IOException, SQLException {
-        JournalSchema.create(system);
+        JournalSchema.createTables(system);
         Catalog.migrateTo(Catalog.version(from), system);
         system.setAutoCommit(false);
         try (Statement statement = system.createStatement()) {

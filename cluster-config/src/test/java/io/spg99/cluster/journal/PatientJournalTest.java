@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -18,6 +20,7 @@ import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.Props;
 import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.DeleteMessagesSuccess;
 import org.apache.pekko.persistence.JournalProtocol;
 import org.apache.pekko.persistence.Persistence;
 import org.apache.pekko.persistence.PersistentRepr;
@@ -76,7 +79,11 @@ class PatientJournalTest {
 
     /** @param life of the actor that writes */
     private static void write(String id, long number, String life) {
-        PersistentRepr event = PersistentRepr.apply("event", number, id, "", false, ActorRef.noSender(), life);
+        write("event", id, number, life);
+    }
+
+    private static void write(Object payload, String id, long number, String life) {
+        PersistentRepr event = PersistentRepr.apply(payload, number, id, "", false, ActorRef.noSender(), life);
         journal.tell(
                 new JournalProtocol.WriteMessages(
                         CollectionConverters.asScala(List.<org.apache.pekko.persistence.PersistentEnvelope>of(
@@ -116,6 +123,45 @@ class PatientJournalTest {
         write("moved", 1, "second life");
         assertInstanceOf(JournalProtocol.WriteMessagesFailed.class, answer());
         assertInstanceOf(JournalProtocol.WriteMessageFailure.class, answer());
+    }
+
+    @Test
+    void givenDeletedEvents_whenAnEarlierLifeWritesOneOfTheirNumbers_thenThatFails() throws Exception {
+        for (int number = 1; number <= 4; number++) {
+            write("trimmed", number, "second life");
+            assertWritten();
+        }
+        journal.tell(new JournalProtocol.DeleteMessagesTo("trimmed", 3, writer), writer);
+        assertInstanceOf(DeleteMessagesSuccess.class, answer());
+
+        write("trimmed", 1, "first life");
+
+        assertInstanceOf(JournalProtocol.WriteMessagesFailed.class, answer());
+        assertInstanceOf(JournalProtocol.WriteMessageFailure.class, answer());
+    }
+
+    @Test
+    void givenAPurgedDatabase_whenItsEventsAreRead_thenOnlyTheLastIsLeft() throws Exception {
+        int events = 3;
+        for (int number = 1; number <= events; number++) {
+            write("purged", number, "life");
+            assertWritten();
+        }
+        DatabaseEvent deleted = new DatabaseEvent.DatabaseDeleted(Instant.EPOCH);
+        // The second write repeats the first, as after a lost answer.
+        for (int attempt = 0; attempt < 2; attempt++) {
+            write(deleted, "purged", events + 1, "life");
+            assertWritten();
+        }
+
+        journal.tell(new JournalProtocol.ReplayMessages(1, Long.MAX_VALUE, Long.MAX_VALUE, "purged", writer), writer);
+
+        assertEquals(
+                deleted,
+                assertInstanceOf(JournalProtocol.ReplayedMessage.class, answer())
+                        .persistent()
+                        .payload());
+        assertEquals(new JournalProtocol.RecoverySuccess(events + 1), answer());
     }
 
     @Test

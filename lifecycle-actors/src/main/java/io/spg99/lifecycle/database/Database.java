@@ -542,7 +542,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public RetentionCriteria retentionCriteria() {
         return journal instanceof JournalChoice.InMemory
                 ? RetentionCriteria.disabled()
-                : RetentionCriteria.snapshotEvery(actor.timings().snapshotEvery(), 2);
+                : RetentionCriteria.snapshotEvery(actor.timings().snapshotEvery(), 2)
+                        .withDeleteEventsOnSnapshot();
     }
 
     @Override
@@ -758,6 +759,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private Effect<DatabaseEvent, DatabaseState> onRemoved(Existing database) {
         return persist(database, "all its data was removed", new DatabaseDeleted(actor.now()))
+                .thenRun(() -> actor.log().forgetName(database.spec()))
                 .thenRun(passivation::passivate);
     }
 

@@ -31,6 +31,11 @@ public final class LogNames {
         }
     }
 
+    /** Drops the ID of a purged database, or of its timeline. */
+    public static synchronized void remove(String id) {
+        NAMES.remove(id);
+    }
+
     /** Returns {@code tenant/name} for the ID of a database or a timeline. */
     public static synchronized Optional<String> of(String id) {
         return Optional.ofNullable(NAMES.get(id));

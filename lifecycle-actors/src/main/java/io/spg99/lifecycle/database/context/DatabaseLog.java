@@ -28,6 +28,12 @@ public final class DatabaseLog {
         }
     }
 
+    /** Call this after the last line about a purged database. */
+    public void forgetName(DatabaseSpec spec) {
+        LogNames.remove(id);
+        LogNames.remove(spec.timelineId());
+    }
+
     public void debug(String format, Object... arguments) {
         withId(() -> logger.get().debug(format, arguments));
     }

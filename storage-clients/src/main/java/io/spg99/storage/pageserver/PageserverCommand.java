@@ -55,4 +55,7 @@ public sealed interface PageserverCommand extends StorageMessage {
 
     /** Nothing more is written for this timeline once it is answered: its objects may be deleted. */
     record Forget(TimelineId timeline, ActorRef<PageserverReply> replyTo) implements PageserverCommand {}
+
+    /** What a Pageserver's own children tell it. It never travels between nodes. */
+    non-sealed interface Private extends PageserverCommand {}
 }

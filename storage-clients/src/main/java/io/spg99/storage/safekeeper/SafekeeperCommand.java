@@ -137,4 +137,7 @@ public sealed interface SafekeeperCommand extends StorageMessage {
 
     /** Forgets a timeline and removes its WAL; repeating it is harmless. */
     record Delete(TimelineId timeline, ActorRef<SafekeeperReply> replyTo) implements SafekeeperCommand {}
+
+    /** What a Safekeeper's own children tell it. It never travels between nodes. */
+    non-sealed interface Private extends SafekeeperCommand {}
 }

@@ -35,7 +35,19 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     private final SnapshotMaker maker;
     private final Clock clock;
     private final ThreadPoolExecutor workers;
-    private final Map<TimelineId, ActorRef<PageserverTimeline.Message>> timelines = new HashMap<>();
+    private final Map<TimelineId, Child> timelines = new HashMap<>();
+    private long spawned;
+
+    /** @param commands how many the actor was sent */
+    private record Child(ActorRef<PageserverTimeline.Message> actor, long commands) {}
+
+    /**
+     * The actor of a sleeping database's timeline has no work left, and asks to be stopped.
+     *
+     * @param commands how many it has handled
+     */
+    record Unused(TimelineId timeline, ActorRef<PageserverTimeline.Message> actor, long commands)
+            implements PageserverCommand.Private {}
 
     public static Behavior<PageserverCommand> create(PageserverSettings settings, SnapshotMaker maker, Clock clock) {
         return Behaviors.setup(context -> new Pageserver(context, settings, maker, clock));
@@ -73,6 +85,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     @Override
     public Receive<PageserverCommand> createReceive() {
         return newReceiveBuilder()
+                .onMessage(Unused.class, this::onUnused)
                 .onMessage(PageserverCommand.class, this::onCommand)
                 .onSignal(Terminated.class, this::onTerminated)
                 .onSignal(PostStop.class, stop -> onPostStop())
@@ -80,33 +93,55 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     }
 
     private Behavior<PageserverCommand> onCommand(PageserverCommand command) {
-        ActorRef<PageserverTimeline.Message> timeline = timelines.get(command.timeline());
         switch (command) {
-            case PageserverCommand.Advance advance ->
-                (timeline == null ? spawn(advance.timeline()) : timeline).tell(new PageserverTimeline.Told(advance));
+            case PageserverCommand.Private ignored -> {}
+            case PageserverCommand.Advance advance -> forward(advance);
             case PageserverCommand.Forget forget -> {
-                if (timeline == null) {
+                if (!timelines.containsKey(forget.timeline())) {
                     workers.execute(() -> maker.forget(forget.timeline()));
                     forget.replyTo().tell(new PageserverReply.Forgotten(forget.timeline()));
                 } else {
-                    timeline.tell(new PageserverTimeline.Told(forget));
+                    forward(forget);
                 }
             }
         }
         return this;
     }
 
-    private ActorRef<PageserverTimeline.Message> spawn(TimelineId timeline) {
+    private void forward(PageserverCommand command) {
+        Child child = timelines.computeIfAbsent(command.timeline(), this::spawn);
+        timelines.put(command.timeline(), new Child(child.actor(), child.commands() + 1));
+        child.actor().tell(new PageserverTimeline.Told(command));
+    }
+
+    /** The actor stays if a command is on its way to it. */
+    private Behavior<PageserverCommand> onUnused(Unused unused) {
+        if (timelines.remove(unused.timeline(), new Child(unused.actor(), unused.commands()))) {
+            getContext().unwatch(unused.actor());
+            getContext().stop(unused.actor());
+        }
+        return this;
+    }
+
+    /** The name has a number, because the timeline's previous actor may still be stopping. */
+    private Child spawn(TimelineId timeline) {
         ExecutorService executor = workers;
         ActorRef<PageserverTimeline.Message> actor = getContext()
-                .spawn(PageserverTimeline.create(timeline, settings, maker, executor, clock), "timeline-" + timeline);
+                .spawn(
+                        PageserverTimeline.create(
+                                timeline,
+                                settings,
+                                maker,
+                                executor,
+                                clock,
+                                getContext().getSelf()),
+                        "timeline-" + timeline + "-" + spawned++);
         getContext().watch(actor);
-        timelines.put(timeline, actor);
-        return actor;
+        return new Child(actor, 0);
     }
 
     private Behavior<PageserverCommand> onTerminated(Terminated ended) {
-        timelines.values().removeIf(actor -> actor.equals(ended.getRef().unsafeUpcast()));
+        timelines.values().removeIf(child -> child.actor().equals(ended.getRef().unsafeUpcast()));
         return this;
     }
 

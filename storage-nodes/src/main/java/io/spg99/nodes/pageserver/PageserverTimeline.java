@@ -42,7 +42,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * </pre>
  *
  * Beside that, in any state: when the retention time has passed since a snapshot was made, a worker deletes what no snapshot needs any
- * more, whether or not the database still runs; and again as long as there is more.
+ * more, whether or not the database still runs; and again as long as there is more. If the database sleeps by then, the parent stops this actor.
  */
 final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Message> {
 
@@ -77,6 +77,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private final Executor workers;
     private final Clock clock;
     private final TimerScheduler<Message> timers;
+    private final ActorRef<PageserverCommand> parent;
+    private long commands;
 
     /** What was told last. */
     private Optional<PageserverCommand.Advance> latest = Optional.empty();
@@ -106,9 +108,14 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Optional<ActorRef<PageserverReply>> forgetting = Optional.empty();
 
     static Behavior<Message> create(
-            TimelineId timeline, PageserverSettings settings, SnapshotMaker maker, Executor workers, Clock clock) {
+            TimelineId timeline,
+            PageserverSettings settings,
+            SnapshotMaker maker,
+            Executor workers,
+            Clock clock,
+            ActorRef<PageserverCommand> parent) {
         return Behaviors.setup(context -> Behaviors.withTimers(
-                timers -> new PageserverTimeline(context, timers, timeline, settings, maker, workers, clock)));
+                timers -> new PageserverTimeline(context, timers, timeline, settings, maker, workers, clock, parent)));
     }
 
     private PageserverTimeline(
@@ -118,8 +125,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             PageserverSettings settings,
             SnapshotMaker maker,
             Executor workers,
-            Clock clock) {
+            Clock clock,
+            ActorRef<PageserverCommand> parent) {
         super(context);
+        this.parent = parent;
         context.setLoggerName(PageserverTimeline.class);
         this.timers = timers;
         this.timeline = timeline;
@@ -151,7 +160,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Behavior<Message> onCommand(PageserverCommand command) {
+        commands++;
         return switch (command) {
+            case PageserverCommand.Private ignored -> this;
             case PageserverCommand.Advance advance -> onAdvance(advance);
             case PageserverCommand.Forget forget -> onForget(forget);
         };
@@ -251,8 +262,17 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         if (more) {
             collectLater();
+        } else if (isUnused()) {
+            parent.tell(new Pageserver.Unused(timeline, getContext().getSelf(), commands));
         }
         return this;
+    }
+
+    private boolean isUnused() {
+        return latest.filter(PageserverCommand.Advance::over).isPresent()
+                && working.isEmpty()
+                && !timers.isTimerActive(Due.INSTANCE)
+                && !timers.isTimerActive(Old.INSTANCE);
     }
 
     private Behavior<Message> onNotCollected(NotCollected failed) {

@@ -296,6 +296,8 @@ public final class RedoWorker implements SnapshotMaker {
     @Override
     public void forget(TimelineId timeline) {
         uploader.forget(timeline);
+        deadlines.remove(timeline);
+        indexes.forget(timeline);
         storedBytes.forget(timeline);
     }
 

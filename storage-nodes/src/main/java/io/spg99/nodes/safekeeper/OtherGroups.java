@@ -38,6 +38,7 @@ public final class OtherGroups {
             case SafekeeperCommand.GetPosition get -> Optional.of(get.replyTo());
             case SafekeeperCommand.Detach detach -> Optional.of(detach.replyTo());
             case SafekeeperCommand.Delete delete -> Optional.of(delete.replyTo());
+            case SafekeeperCommand.Private own -> Optional.empty();
             case SafekeeperCommand.QuorumPosition ignored -> Optional.empty();
             case SafekeeperCommand.Trim ignored -> Optional.empty();
         };

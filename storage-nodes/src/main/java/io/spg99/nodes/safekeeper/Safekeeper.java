@@ -17,11 +17,10 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -37,8 +36,8 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /**
  * One Safekeeper: hands every command to the actor of its timeline, in order, and answers for timelines it does not have.
- * Child of whoever assembles the node, which is to end when this actor does; timelines are its children and never end but when they are
- * deleted. Another child, {@link StoreSeat}, lists it under {@link ReceptionistSafekeepers#key} once this store is known to have its seat.
+ * Child of whoever assembles the node, which is to end when this actor does; timelines are its children while they are in
+ * use. Another child, {@link StoreSeat}, lists it under {@link ReceptionistSafekeepers#key} once this store is known to have its seat.
  * When that one ends the store was replaced: nothing is answered from then on.
  */
 public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
@@ -52,10 +51,28 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     private final Parts parts;
     private final ActorRef<StoreMessage> seat;
     private boolean replaced;
-    private final Map<TimelineId, ActorRef<TimelineProtocol.Message>> timelines = new HashMap<>();
+    private final Map<TimelineId, Child> timelines = new HashMap<>();
 
-    /** On the disk since before this start, and not used since. */
-    private final Set<TimelineId> unopened;
+    /** The timelines on the disk that have no actor. */
+    private final Map<TimelineId, SafekeeperTimeline.Memory> closed = new HashMap<>();
+
+    private long spawned;
+
+    /** @param commands how many the actor was sent */
+    private record Child(ActorRef<TimelineProtocol.Message> actor, long commands) {}
+
+    /**
+     * An actor has closed its timeline, and asks to be stopped.
+     *
+     * @param commands how many it has handled
+     * @param memory   is empty if the timeline is not on the disk
+     */
+    record Unused(
+            TimelineId timeline,
+            ActorRef<TimelineProtocol.Message> actor,
+            long commands,
+            Optional<SafekeeperTimeline.Memory> memory)
+            implements SafekeeperCommand.Private {}
 
     /** What a Safekeeper's timelines share. */
     record Parts(
@@ -155,7 +172,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         context.setLoggerName(Safekeeper.class);
         this.id = parts.settings().id();
         this.parts = parts;
-        this.unopened = new HashSet<>(known);
+        known.forEach(timeline -> closed.put(timeline, SafekeeperTimeline.Memory.NONE));
         this.seat = context.spawn(
                 StoreSeat.create(new StoreSeat.Home(
                         parts.seat(), parts.served(), parts.sleepers(), context.getSelf(), caughtUp)),
@@ -182,6 +199,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     @Override
     public Receive<SafekeeperCommand> createReceive() {
         return newReceiveBuilder()
+                .onMessage(Unused.class, this::onUnused)
                 .onMessage(SafekeeperCommand.class, this::onCommand)
                 .onSignal(Terminated.class, this::onTerminated)
                 .onSignal(PostStop.class, stop -> onPostStop())
@@ -194,10 +212,8 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         command, parts.settings().group(), parts.seat().name())) {
             return this;
         }
-        ActorRef<TimelineProtocol.Message> timeline =
-                unopened.remove(command.timeline()) ? spawn(command.timeline()) : timelines.get(command.timeline());
-        if (timeline != null) {
-            timeline.tell(new TimelineProtocol.Told(command));
+        if (timelines.containsKey(command.timeline()) || closed.containsKey(command.timeline())) {
+            forward(command);
         } else {
             onUnknown(command);
         }
@@ -208,15 +224,15 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         SafekeeperReply unknown =
                 new SafekeeperReply.UnknownTimeline(parts.seat().name(), command.timeline());
         switch (command) {
-            case SafekeeperCommand.Create create -> spawn(create.timeline()).tell(new TimelineProtocol.Told(create));
-            case SafekeeperCommand.Restore restore ->
-                spawn(restore.timeline()).tell(new TimelineProtocol.Told(restore));
+            case SafekeeperCommand.Create create -> forward(create);
+            case SafekeeperCommand.Restore restore -> forward(restore);
             case SafekeeperCommand.Promise promise -> promise.replyTo().tell(unknown);
             case SafekeeperCommand.Establish establish -> establish.replyTo().tell(unknown);
             case SafekeeperCommand.Attach attach -> attach.replyTo().tell(unknown);
             case SafekeeperCommand.GetPosition get -> get.replyTo().tell(unknown);
             case SafekeeperCommand.QuorumPosition ignored -> {}
             case SafekeeperCommand.Trim ignored -> {}
+            case SafekeeperCommand.Private ignored -> {}
             case SafekeeperCommand.Detach detach ->
                 detach.replyTo()
                         .tell(new SafekeeperReply.Detached(
@@ -226,16 +242,34 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         }
     }
 
-    private ActorRef<TimelineProtocol.Message> spawn(TimelineId timeline) {
-        parts.sleepers().use(timeline);
+    private void forward(SafekeeperCommand command) {
+        Child child = timelines.computeIfAbsent(command.timeline(), this::spawn);
+        timelines.put(command.timeline(), new Child(child.actor(), child.commands() + 1));
+        child.actor().tell(new TimelineProtocol.Told(command));
+    }
+
+    /** The name has a number, because the timeline's previous actor may still be stopping. */
+    private Child spawn(TimelineId timeline) {
+        SafekeeperTimeline.Memory memory =
+                Objects.requireNonNullElse(closed.remove(timeline), SafekeeperTimeline.Memory.NONE);
         ActorRef<TimelineProtocol.Message> actor = getContext()
                 .spawn(
-                        SafekeeperTimeline.create(timeline, parts),
-                        "timeline-" + timeline,
+                        SafekeeperTimeline.create(
+                                timeline, parts, memory, getContext().getSelf()),
+                        "timeline-" + timeline + "-" + spawned++,
                         DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
         getContext().watch(actor);
-        timelines.put(timeline, actor);
-        return actor;
+        return new Child(actor, 0);
+    }
+
+    /** The actor stays if a command is on its way to it. It then opens the timeline again. */
+    private Behavior<SafekeeperCommand> onUnused(Unused unused) {
+        if (timelines.remove(unused.timeline(), new Child(unused.actor(), unused.commands()))) {
+            unused.memory().ifPresent(memory -> closed.put(unused.timeline(), memory));
+            getContext().unwatch(unused.actor());
+            getContext().stop(unused.actor());
+        }
+        return this;
     }
 
     private Behavior<SafekeeperCommand> onTerminated(Terminated ended) {
@@ -250,7 +284,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             getContext().getChildren().forEach(getContext()::stop);
             return this;
         }
-        timelines.values().removeIf(actor -> actor.equals(ended.getRef().unsafeUpcast()));
+        timelines.values().removeIf(child -> child.actor().equals(ended.getRef().unsafeUpcast()));
         return this;
     }
 

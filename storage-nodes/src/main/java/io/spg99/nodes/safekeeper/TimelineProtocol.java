@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +57,11 @@ public final class TimelineProtocol implements WalReceiver.Listener {
 
     /** A command from outside. */
     public record Told(SafekeeperCommand command) implements Message {}
+
+    /** Makes the actor check whether the timeline is still in use. */
+    enum CheckUse implements Message {
+        INSTANCE
+    }
 
     private enum Tick implements Message {
         /** Something moved since the last report. */
@@ -197,14 +203,25 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     /** A PROGRESS was sent, and the REPORT after it did not come yet. */
     private final AtomicBoolean progressTold = new AtomicBoolean();
 
+    /** The quorum position at which an earlier instance closed the timeline. It applies only to the first opening. */
+    private Lsn closedAtQuorum;
+
     /** Opens what is on the disk. */
     public TimelineProtocol(TimelineId timeline, World world) {
+        this(timeline, world, Lsn.ZERO, Optional.empty());
+    }
+
+    /** Opens a timeline that an earlier instance has closed, and continues with what that one knew. */
+    TimelineProtocol(TimelineId timeline, World world, Lsn quorum, Optional<ActorRef<SafekeeperReply>> promisee) {
+        this.closedAtQuorum = quorum;
+        this.promisee = promisee.orElse(null);
         this.timeline = timeline;
         this.world = world;
         this.id = world.id();
         this.timers = world.timers();
         this.self = world.self();
         open();
+        closedAtQuorum = Lsn.ZERO;
     }
 
     /** @return false once the timeline is no longer needed */
@@ -214,6 +231,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             case Tick tick -> {
                 return onTick(tick);
             }
+            case CheckUse check -> {}
             case Fetched fetched -> onFetched(fetched);
             case StreamChanged changed -> onStreamChanged(changed);
             case Stranded stranded -> onStranded(stranded);
@@ -225,6 +243,29 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     /** Whether the disk has failed and was not reopened yet. */
     boolean hasFailed() {
         return failure != null;
+    }
+
+    /** Whether the timeline is neither open nor failed: it was deleted, or never created here. */
+    boolean isUnknown() {
+        return log == null && failure == null;
+    }
+
+    /** Whether the timeline is open, and has no writer, no reader and no work left. */
+    boolean isIdle() {
+        return served != null
+                && !served.hasStreams()
+                && receiver == null
+                && establishing == null
+                && !timers.isTimerActive(Tick.TIDY);
+    }
+
+    /** Returns up to where clients may read. No file has this, and no owner repeats it for a sleeping database. */
+    Lsn quorumPosition() {
+        return served == null ? Lsn.ZERO : served.quorum();
+    }
+
+    Optional<ActorRef<SafekeeperReply>> promisee() {
+        return Optional.ofNullable(promisee);
     }
 
     private void onCommand(SafekeeperCommand command) {
@@ -251,6 +292,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             case SafekeeperCommand.Trim trim -> onTrim(trim);
             case SafekeeperCommand.GetPosition get -> onGetPosition(get);
             case SafekeeperCommand.Delete delete -> onDelete(delete);
+            case SafekeeperCommand.Private own -> {}
         }
     }
 
@@ -309,6 +351,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         log = opened;
         ServedTimeline next = new ServedTimeline(opened);
         next.used(world.threads().nanoTime(), false, false);
+        next.quorum(closedAtQuorum);
         served = next;
         world.served().put(timeline, next);
         tidySoon();

@@ -24,9 +24,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorIdentity;
+import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -282,6 +286,29 @@ class PageserverTest {
         advance(forgetful, 0x1002000, true, false);
         expectSnapshot(0x1002000);
         maker.collected();
+    }
+
+    @Test
+    void givenADatabaseThatSleeps_whenNothingIsLeftToDelete_thenItsActorEndsUntilTheNextWake() throws Exception {
+        ActorRef<PageserverCommand> forgetful =
+                KIT.spawn(Pageserver.create(SETTINGS.withRetention(Duration.ZERO), maker, Clock.systemUTC()));
+        advance(forgetful, 0x1001000, true, false);
+        expectSnapshot(0x1001000);
+        maker.collected();
+
+        TestProbe<Object> identities = KIT.createTestProbe();
+        identities.awaitAssert(PATIENCE, () -> {
+            Adapter.toClassic(KIT.system())
+                    .actorSelection(forgetful.path().child("*"))
+                    .tell(new Identify(1), Adapter.toClassic(identities.getRef()));
+            assertEquals(
+                    Optional.empty(),
+                    identities.expectMessageClass(ActorIdentity.class).getActorRef());
+            return Done.getInstance();
+        });
+
+        advance(forgetful, 0x1002000, true, false);
+        expectSnapshot(0x1002000);
     }
 
     @Test

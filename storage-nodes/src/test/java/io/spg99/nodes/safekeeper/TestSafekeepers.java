@@ -2,6 +2,7 @@ package io.spg99.nodes.safekeeper;
 
 import static java.util.Objects.requireNonNull;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
@@ -25,10 +26,13 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.ActorIdentity;
+import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.awaitility.Awaitility;
@@ -38,7 +42,11 @@ public final class TestSafekeepers implements AutoCloseable {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    private final ActorTestKit kit = ActorTestKit.create();
+    /** Timelines are closed as soon as they can be, so that every test also opens them again. */
+    private final ActorTestKit kit =
+            ActorTestKit.create(ConfigFactory.parseString(SafekeeperTimeline.CLOSE_AFTER + " = 200ms")
+                    .withFallback(ConfigFactory.load("application-test")));
+
     private final Path root;
     private final TlsIdentity identity;
     private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers();
@@ -160,6 +168,17 @@ public final class TestSafekeepers implements AutoCloseable {
         TestProbe<SafekeeperReply> probe = kit.createTestProbe(SafekeeperReply.class);
         ref(id).tell(new SafekeeperCommand.Promise(timeline, 1, 0, false, probe.getRef()));
         return probe.receiveMessage(PATIENCE) instanceof SafekeeperReply.Refused;
+    }
+
+    boolean hasActor(SafekeeperId id, TimelineId timeline) {
+        TestProbe<Object> identities = kit.createTestProbe();
+        Adapter.toClassic(kit.system())
+                .actorSelection(ref(id).path().child("timeline-" + timeline + "*"))
+                .tell(new Identify(1), Adapter.toClassic(identities.getRef()));
+        return identities
+                .expectMessageClass(ActorIdentity.class, PATIENCE)
+                .getActorRef()
+                .isPresent();
     }
 
     public WalSource source(SafekeeperId id) {

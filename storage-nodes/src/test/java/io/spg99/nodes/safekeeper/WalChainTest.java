@@ -403,6 +403,30 @@ class WalChainTest {
     }
 
     @Test
+    void givenATimelineThatWasClosed_whenItIsUsed_thenItServesItsWalAndTakesTheNextWriter() throws Exception {
+        TestPostgres.Generation writer = run(quorum, 2);
+        execute(writer, "CREATE TABLE kept AS SELECT 1 AS n");
+        Lsn end = flushed(writer);
+        awaitCaughtUp(SK1, end);
+        writer.stop();
+        quorum.tell(new QuorumCommand.Release(2));
+
+        Awaitility.await()
+                .atMost(TestSafekeepers.PATIENCE)
+                .until(() -> SafekeeperId.ALL.stream().noneMatch(id -> safekeepers.hasActor(id, base.timeline())));
+
+        // Nobody tells the quorum position again, and a client reads only up to it.
+        new WalFetch(base.timeline(), computeIdentity, "test")
+                .fetch(
+                        List.of(safekeepers.source(SK1)),
+                        base.history().append(2, base.end()),
+                        base.start(),
+                        end,
+                        (at, bytes) -> {});
+        assertEquals("1", query(run(quorum, 3), "SELECT n FROM kept"));
+    }
+
+    @Test
     void givenAStoppedWriter_whenSafekeepersRestart_thenPositionsAreTheSame() throws Exception {
         TestPostgres.Generation writer = run(quorum, 2);
         execute(writer, "CREATE TABLE t (id int)", "INSERT INTO t SELECT generate_series(1, 1000)");

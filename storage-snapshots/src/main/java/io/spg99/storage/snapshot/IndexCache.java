@@ -2,6 +2,7 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayList;
@@ -39,12 +40,10 @@ public final class IndexCache {
     }
 
     private final long capacity;
-    private final LinkedHashMap<Source<?>, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
+    private final RecentlyUsed<Source<?>, Entry> entries;
 
     /** The entries that some thread is reading now. Other threads wait for it instead of reading them too. */
     private final Map<Source<?>, CountDownLatch> loading = new HashMap<>();
-
-    private long bytes;
 
     /** A cache that uses up to a tenth of the heap. */
     public IndexCache() {
@@ -54,11 +53,18 @@ public final class IndexCache {
     /** @param capacity in bytes of heap */
     public IndexCache(long capacity) {
         this.capacity = capacity;
+        this.entries = new RecentlyUsed<>(capacity, entry -> entry.heapBytes() + OVERHEAD, System::nanoTime);
     }
 
     /** The heap that the entries use now, in bytes. */
     public synchronized long bytes() {
-        return bytes;
+        return entries.weight();
+    }
+
+    /** Drops the indexes of a deleted timeline's layers. */
+    public void forget(TimelineId timeline) {
+        entries.removeAll(source ->
+                source instanceof LayerIndex.Source layer && layer.owner().equals(timeline));
     }
 
     /** Whether an entry is so large that other entries would soon push it out, or it them. */
@@ -68,7 +74,7 @@ public final class IndexCache {
 
     /** Does not block. */
     synchronized <E extends Entry> Optional<E> peek(Source<E> source) {
-        return Optional.ofNullable(source.type().cast(entries.get(source)));
+        return entries.get(source).map(source.type()::cast);
     }
 
     /** Returns the entries in the order of {@code sources}. It reads all missing ones with one call. */
@@ -143,17 +149,11 @@ public final class IndexCache {
     }
 
     synchronized void replace(Source<?> source, Entry entry) {
-        Entry old = entries.remove(source);
-        bytes -= old == null ? 0 : old.heapBytes() + OVERHEAD;
+        entries.remove(source);
         put(source, entry);
     }
 
     synchronized void put(Source<?> source, Entry entry) {
-        if (entry.heapBytes() + OVERHEAD <= capacity && entries.putIfAbsent(source, entry) == null) {
-            bytes += entry.heapBytes() + OVERHEAD;
-            while (bytes > capacity) {
-                bytes -= entries.pollFirstEntry().getValue().heapBytes() + OVERHEAD;
-            }
-        }
+        entries.putIfAbsent(source, entry);
     }
 }

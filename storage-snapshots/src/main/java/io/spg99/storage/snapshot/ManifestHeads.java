@@ -6,8 +6,6 @@ import io.spg99.storage.wal.Lsn;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,10 +63,9 @@ public final class ManifestHeads {
 
     private final int parallel;
 
-    /** By key, the least recently used first. It guards itself and {@link #weight}. */
-    private final Map<String, Head> remembered = new LinkedHashMap<>(16, 0.75f, true);
-
-    private long weight;
+    /** By the manifest's key. */
+    private final RecentlyUsed<String, Head> remembered =
+            new RecentlyUsed<>(CAPACITY, head -> OVERHEAD + head.objects().size(), System::nanoTime);
 
     /** @param parallel the most requests at once */
     public ManifestHeads(int parallel) {
@@ -99,13 +96,13 @@ public final class ManifestHeads {
         List<Found> all = Parallel.map(names, parallel, name -> {
             String key = store.manifests() + name;
             // Older manifests are deleted because of the newest, so damage to that one must be noticed.
-            Optional<Head> known = name.equals(names.getLast()) ? Optional.empty() : recall(key);
+            Optional<Head> known = name.equals(names.getLast()) ? Optional.empty() : remembered.get(key);
             if (known.isPresent()) {
                 return new Found(name, true, known);
             }
             Found found = read(store, name, shared);
             if (found.head().isPresent() && confirmed.contains(name) && !name.equals(names.getLast())) {
-                remember(key, found.head().get());
+                remembered.putIfAbsent(key, found.head().get());
             }
             return found;
         });
@@ -137,23 +134,6 @@ public final class ManifestHeads {
         } catch (FileNotFoundException e) {
             LOG.debug("another collector has deleted a manifest: name={}", name, e);
             return new Found(name, false, Optional.empty());
-        }
-    }
-
-    private Optional<Head> recall(String key) {
-        synchronized (remembered) {
-            return Optional.ofNullable(remembered.get(key));
-        }
-    }
-
-    private void remember(String key, Head head) {
-        synchronized (remembered) {
-            if (remembered.putIfAbsent(key, head) == null) {
-                weight += OVERHEAD + head.objects().size();
-            }
-            for (Iterator<Head> oldest = remembered.values().iterator(); weight > CAPACITY; oldest.remove()) {
-                weight -= OVERHEAD + oldest.next().objects().size();
-            }
         }
     }
 }

@@ -63,6 +63,14 @@ public final class ServedTimeline {
         return withdrawn;
     }
 
+    public boolean hasStreams() {
+        return !listeners.isEmpty();
+    }
+
+    public Lsn quorum() {
+        return quorum;
+    }
+
     public void quorum(Lsn position) {
         quorum = position;
         changed();

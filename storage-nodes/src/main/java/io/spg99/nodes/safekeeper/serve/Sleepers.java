@@ -5,12 +5,14 @@ import io.spg99.storage.wal.TimelineId;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The inactive timelines of a Safekeeper: those that were idle when it started and have not been used since. They have
+ * The inactive timelines of a Safekeeper: those that it has closed, or has not opened since its start. They have
  * no actor and no buffers, because there may be thousands of them. Any thread may use this class.
  */
 public final class Sleepers {
@@ -19,11 +21,14 @@ public final class Sleepers {
         VOTES,
         /** Its disk was lost, and what was on it is not known to be there again. */
         DOES_NOT_VOTE,
-        /** It has an actor. */
+        /** An actor has opened it. */
         USED
     }
 
     private final Map<TimelineId, State> states = new ConcurrentHashMap<>();
+    /** How many states are not {@code USED}. The Safekeeper reports that every few seconds. */
+    private final AtomicInteger asleep = new AtomicInteger();
+
     private final Function<TimelineId, Optional<TimelineLog.AtRest>> disks;
     /** Nobody, until the Safekeeper is there. */
     private volatile Consumer<TimelineId> opener = timeline -> {};
@@ -41,8 +46,28 @@ public final class Sleepers {
     public boolean add(TimelineId timeline) {
         Optional<TimelineLog.AtRest> found = disks.apply(timeline);
         // Somebody may have begun to use it meanwhile.
-        found.ifPresent(rest -> states.putIfAbsent(timeline, rest.votes() ? State.VOTES : State.DOES_NOT_VOTE));
+        found.ifPresent(rest -> states.computeIfAbsent(timeline, absent -> counted(null, stateOf(rest))));
         return found.isPresent();
+    }
+
+    /**
+     * Takes over an open timeline, which its actor then closes. Blocks.
+     *
+     * @return false if it must stay open
+     */
+    public boolean takeOver(TimelineId timeline) {
+        Optional<TimelineLog.AtRest> found = disks.apply(timeline);
+        found.ifPresent(rest -> set(timeline, stateOf(rest)));
+        return found.isPresent();
+    }
+
+    private static State stateOf(TimelineLog.AtRest rest) {
+        return rest.votes() ? State.VOTES : State.DOES_NOT_VOTE;
+    }
+
+    /** Drops a timeline that was deleted. */
+    public void forget(TimelineId timeline) {
+        set(timeline, null);
     }
 
     /** @param next opens a timeline, which is {@link #use used} then */
@@ -59,9 +84,22 @@ public final class Sleepers {
         return sleeps;
     }
 
-    /** It is about to have an actor. */
+    /** Call this after opening the timeline, so that other threads always find it here or among the open ones. */
     public void use(TimelineId timeline) {
-        states.put(timeline, State.USED);
+        set(timeline, State.USED);
+    }
+
+    private void set(TimelineId timeline, @Nullable State next) {
+        states.compute(timeline, (same, before) -> counted(before, next));
+    }
+
+    private @Nullable State counted(@Nullable State before, @Nullable State next) {
+        asleep.addAndGet(weight(next) - weight(before));
+        return next;
+    }
+
+    private static int weight(@Nullable State state) {
+        return state == null || state == State.USED ? 0 : 1;
     }
 
     private boolean contains(TimelineId timeline) {
@@ -73,13 +111,12 @@ public final class Sleepers {
     }
 
     public int count() {
-        return (int)
-                states.values().stream().filter(state -> state != State.USED).count();
+        return asleep.get();
     }
 
-    /** Those that have a vote. */
-    public Stream<TimelineId> voters() {
-        return states.keySet().stream().filter(this::votes);
+    /** Also returns those that were opened, so that a caller misses none that is being opened or closed. */
+    public Stream<TimelineId> known() {
+        return states.keySet().stream();
     }
 
     /** Blocks. Empty if it has no vote, or does not sleep. */

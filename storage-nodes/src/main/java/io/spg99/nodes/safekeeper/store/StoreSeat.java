@@ -390,8 +390,11 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     // Timelines
 
-    /** For any thread. */
+    /** For any thread. It asks the sleepers twice, because the timeline may be opened or closed meanwhile. */
     private boolean votes(TimelineId timeline) {
+        if (home.sleepers().votes(timeline)) {
+            return true;
+        }
         ServedTimeline serving = home.served().get(timeline);
         return serving == null
                 ? home.sleepers().votes(timeline)
@@ -407,7 +410,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
             return;
         }
         List<TimelineId> page = Stream.concat(
-                        home.served().keySet().stream(), home.sleepers().voters())
+                        home.served().keySet().stream(), home.sleepers().known())
+                .distinct()
                 .filter(timeline -> timeline.value().compareTo(ask.after()) > 0 && votes(timeline))
                 .sorted(Comparator.comparing(TimelineId::value))
                 .limit(MOST_LISTED)

@@ -87,6 +87,12 @@ public final class OperationRows {
                 WHERE started_at < now() - interval '%1$d days' AND coalesce(ended_at, heard_at) < now() - interval '%1$d days'
                 ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
 
+    /** Only the control nodes of earlier releases write this table. */
+    private static final String FORGET_TABLE_RESTORES = """
+            DELETE FROM catalog.table_restore WHERE id IN (
+                SELECT id FROM catalog.table_restore WHERE updated_at < now() - interval '%d days'
+                LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
+
     private static final String CANCEL =
             "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, losses = '[]', ended_at = now(),"
                     + " error = 'the database was deleted' WHERE database_id = ? AND state = 'running'";
@@ -125,6 +131,7 @@ public final class OperationRows {
 
     static void forgetOld(Connection connection) throws SQLException {
         update(connection, FORGET);
+        update(connection, FORGET_TABLE_RESTORES);
     }
 
     /** Cancels what still runs when a database's row is removed. */

@@ -43,6 +43,8 @@ final class CommonAccess {
         AllowedPaths installation = INSTALLATIONS.get(binaries.home());
         if (installation == null) {
             installation = linkedFrom(binaries);
+            // Each pass of a repeated copy of the bucket has a temporary directory of its own.
+            INSTALLATIONS.keySet().removeIf(Files::notExists);
             INSTALLATIONS.put(binaries.home(), installation);
         }
         return access.and(installation);

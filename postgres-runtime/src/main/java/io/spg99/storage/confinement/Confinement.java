@@ -5,6 +5,7 @@ import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,6 +74,8 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
         if (abi == null) {
             Optional<Path> program = NativeLibrary.install(PROGRAM, directory);
             abi = program.isEmpty() ? 0 : ask(program.get(), directory.toAbsolutePath());
+            // Each pass of a repeated copy of the bucket has a temporary directory of its own.
+            ABIS.keySet().removeIf(Files::notExists);
             ABIS.put(directory, abi);
         }
         return abi;

@@ -320,13 +320,18 @@ public final class PostgresProcess {
         return exit();
     }
 
+    /** The server's exit cancels the timer, which would otherwise keep this object and its log in memory. */
     private void after(Duration delay, Executor executor, Runnable action) {
-        CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS, executor)
-                .execute(() -> {
-                    if (process.isAlive()) {
+        CompletableFuture<Boolean> due =
+                new CompletableFuture<Boolean>().completeOnTimeout(true, delay.toMillis(), TimeUnit.MILLISECONDS);
+        exit().thenRun(() -> due.complete(false));
+        due.thenAcceptAsync(
+                isDue -> {
+                    if (isDue && process.isAlive()) {
                         action.run();
                     }
-                });
+                },
+                executor);
     }
 
     /** Kills the postmaster; its children end by themselves, or by {@link #removeRemains}. */

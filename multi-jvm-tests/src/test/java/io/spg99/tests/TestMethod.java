@@ -19,7 +19,8 @@ record TestMethod(String className, String name, List<String> annotations) {
 
     private static final Pattern CLASS = Pattern.compile("(?:final )?class (\\w+)\\b.*");
     private static final Pattern METHOD = Pattern.compile(" +void (\\w+)\\(.*");
-    private static final Pattern MAKES_A_TEST = Pattern.compile("@(?:Test|ParameterizedTest|Property)\\b.*");
+    private static final Pattern MAKES_A_TEST =
+            Pattern.compile("@(?:Test|TestFactory|ParameterizedTest|Property)\\b.*");
 
     static List<TestMethod> readAll(Path root) throws IOException {
         List<TestMethod> tests = new ArrayList<>();

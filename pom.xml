@@ -74,8 +74,9 @@
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine.
          On busy processors, the compiler's thread must come before the code that waits for it in the interpreter; only root
-         gets that priority. The last option is the launcher's. JDK 21 does not know it, and the option before it makes that JDK ignore it. -->
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15 -XX:-PrintWarnings -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+         gets that priority. Bytecode is not verified in each JVM, because PackageIT runs the jars with verification.
+         The last option is the launcher's. JDK 21 does not know it, and the option before it makes that JDK ignore it. -->
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:SweeperThreshold=100 -XX:TieredStopAtLevel=1 -XX:ThreadPriorityPolicy=1 -XX:CompilerThreadPriority=-15 -XX:-PrintWarnings -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=256m -XX:+UseTransparentHugePages -Xlog:pagesize=off --enable-native-access=ALL-UNNAMED -XX:+IgnoreUnrecognizedVMOptions --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- Without the second compiler, Java's AES-GCM is five times slower than its ChaCha20, and all WAL and pages pass it.
          The launcher's own JVMs, the tests of storage-nodes and -Plong use AES. -->
     <test.tls>-Djdk.tls.client.cipherSuites=TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256</test.tls>
@@ -718,7 +719,7 @@
 
   <profiles>
     <profile>
-      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked. -->
+      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked, and CI runs them in .ci/check. -->
       <id>static-checks</id>
       <activation>
         <property>

@@ -19,6 +19,7 @@ public final class SharedFixtures implements ClassOrderer, TestExecutionListener
      * One of JUnit's workers takes classes from the end of the list, and the others from its start. The classes of
      * {@link SharedPlatform} must run one at a time, so they come last and no worker waits for their lock. The short
      * classes of {@link SharedDev} are in the middle, where the workers meet, so that all finish together.
+     * {@link PackageIT} comes first, because it can run while the other classes wait for the class archive.
      */
     @Override
     public void orderClasses(ClassOrdererContext context) {
@@ -27,6 +28,7 @@ public final class SharedFixtures implements ClassOrderer, TestExecutionListener
                         tests -> tests.getTestClass(),
                         Comparator.<Class<?>, Boolean>comparing(type -> uses(type, SharedPlatform.class))
                                 .thenComparing(type -> uses(type, SharedDev.class))
+                                .thenComparing(type -> type != PackageIT.class)
                                 .thenComparing(Class::getSimpleName)));
     }
 

@@ -43,20 +43,32 @@ final class ClassArchive {
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    private static Stream<String> entries(String classPath) {
+    static Stream<String> entries(String classPath) {
         return Arrays.stream(classPath.split(File.pathSeparator, -1));
     }
 
-    /** What a JVM starts with to use that of this JVM's classes; nothing if there is none, or {@code classPath} is another one. */
+    /** The options that give a JVM this class path, with an archive if the class path is this JVM's. */
     static List<String> options(String classPath) throws IOException {
-        return classPath.equals(jars()) ? optionsOfBuild(classPath) : List.of();
+        return classPath.equals(jars()) ? optionsOfBuild(classPath) : List.of("-cp", classPath);
     }
 
-    /** The same for jars that are not this JVM's. */
+    /** The same with an archive for any class path. */
     static List<String> optionsOfBuild(String classPath) throws IOException {
-        return of(classPath)
-                .map(archive -> List.of("-XX:AOTCache=" + archive, "-Xlog:aot=off", "-Xlog:cds=off"))
-                .orElse(List.of());
+        Optional<Path> archive = of(classPath);
+        if (archive.isEmpty()) {
+            return List.of("-cp", classPath);
+        }
+        return List.of(
+                "-XX:AOTCache=" + archive.get(),
+                "-Xlog:aot=off",
+                "-Xlog:cds=off",
+                "-XX:+UnlockDiagnosticVMOptions",
+                // Otherwise each JVM compiles all that the trial start has used, which most of them never need.
+                "-XX:-AOTReplayTraining",
+                // At a random address, each JVM would have to change all pointers in its copy of the archive.
+                "-XX:ArchiveRelocationMode=0",
+                "-cp",
+                UnsignedJars.replaceIn(classPath, archive.get()));
     }
 
     private static Process begin(
@@ -95,7 +107,8 @@ final class ClassArchive {
             lock.lock();
             if (!Files.exists(archive) && !FAILURES.containsKey(archive)) {
                 deleteOutdated(directory.get(), classPath);
-                make(classPath, archive);
+                UnsignedJars.copy(classPath, archive);
+                make(UnsignedJars.replaceIn(classPath, archive), archive);
             }
         }
         if (!Files.exists(archive)) {

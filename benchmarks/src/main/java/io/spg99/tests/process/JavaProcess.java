@@ -49,7 +49,7 @@ public final class JavaProcess {
         command.add(java());
         command.addAll(sharedOptions(ClassArchive.options(classPath)));
         command.addAll(options);
-        command.addAll(List.of("-cp", classPath, "io.spg99.cluster.cli.Main"));
+        command.add("io.spg99.cluster.cli.Main");
         command.addAll(arguments);
         return command;
     }
@@ -60,15 +60,12 @@ public final class JavaProcess {
      * @param otherBuild a class path, or empty for this JVM's
      */
     public static List<String> options(Optional<String> otherBuild) throws IOException {
-        String classPath = otherBuild.orElseGet(ClassArchive::jars);
-        List<String> options = sharedOptions(ClassArchive.optionsOfBuild(classPath));
-        options.addAll(List.of("-cp", classPath));
-        return options;
+        return sharedOptions(ClassArchive.optionsOfBuild(otherBuild.orElseGet(ClassArchive::jars)));
     }
 
-    private static List<String> sharedOptions(List<String> archive) {
+    private static List<String> sharedOptions(List<String> classes) {
         List<String> options = new ArrayList<>(ownOptions());
-        options.addAll(archive);
+        options.addAll(classes);
         String prepared = System.getProperty("spg99.prepared");
         if (prepared != null) {
             options.add("-Dspg99.prepared=" + prepared);

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 record TestMethod(String className, String name, List<String> annotations) {
 
     private static final Pattern CLASS = Pattern.compile("(?:final )?class (\\w+)\\b.*");
-    private static final Pattern METHOD = Pattern.compile(" +void (\\w+)\\(.*");
+    private static final Pattern METHOD = Pattern.compile(" +(?:void|Stream<Dynamic\\w+>) (\\w+)\\(.*");
     private static final Pattern MAKES_A_TEST =
             Pattern.compile("@(?:Test|TestFactory|ParameterizedTest|Property)\\b.*");
 

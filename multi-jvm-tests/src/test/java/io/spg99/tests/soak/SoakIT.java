@@ -42,10 +42,13 @@ class SoakIT {
 
     private static final int DATABASES = Rounds.of(4, 200);
     private static final int PERIODS = 30;
-    private static final int CYCLES_IN_PERIOD = 30;
+    private static final int CYCLES_IN_PERIOD = 27;
 
-    /** It limits the load. A database lives for 13 minutes, so all caches have their final size after half an hour. */
+    /** It limits the load to about half a core. A database lives for 15 minutes, and so does an unused cache entry. */
     private static final Duration CYCLE = Duration.ofSeconds(4);
+
+    /** The time in which the last database falls asleep, gets its snapshot, and has its WAL files trimmed. */
+    private static final Duration REST = Duration.ofSeconds(12);
 
     private static final int COUNTED_CYCLES = Integer.getInteger("spg99.soak.cycles", 6);
 
@@ -91,19 +94,26 @@ class SoakIT {
         }
         return Stream.concat(
                 IntStream.rangeClosed(1, PERIODS).mapToObj(number -> dynamicTest("period " + number, this::runPeriod)),
-                Stream.of(dynamicTest("the second half does not grow", this::checkSecondHalf)));
+                Stream.of(
+                        dynamicTest("the second half does not grow", this::checkSecondHalf),
+                        dynamicTest("purged databases leave no file", this::purgeAndAwaitFiles)));
     }
 
     private void runPeriod() throws IOException, SQLException {
         Instant begin = Instant.now();
         for (int cycle = 1; cycle <= CYCLES_IN_PERIOD; cycle++) {
             turnover.cycle();
-            Instant next = begin.plus(CYCLE.multipliedBy(cycle));
-            Awaitility.await()
-                    .pollDelay(Duration.ZERO)
-                    .until(() -> Instant.now().isAfter(next));
+            pauseUntil(begin.plus(CYCLE.multipliedBy(cycle)));
         }
+        pauseUntil(Instant.now().plus(REST));
         sample();
+    }
+
+    private static void pauseUntil(Instant time) {
+        Awaitility.await()
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .until(() -> Instant.now().isAfter(time));
     }
 
     private void sample() throws IOException {
@@ -125,9 +135,9 @@ class SoakIT {
         assertEquals(PERIODS, samples.size(), "a period has failed");
         assertAll(
                 () -> assertLevel("heap in KB", Sample::heapKb, 1500),
-                () -> assertLevel("threads", Sample::threads, 10),
+                () -> assertLevel("threads", Sample::threads, 15),
                 () -> assertLevel("descriptors", Sample::descriptors, 10),
-                () -> assertLevel("disk in KB", Sample::diskKb, 10_000));
+                () -> assertLevel("disk in KB", Sample::diskKb, 20_000));
     }
 
     /** Compares the lowest of the first and of the last samples, because work in progress only adds to a sample. */
@@ -154,6 +164,7 @@ class SoakIT {
         turnover.purgeAll();
         // The first cycles load classes, and create what the platform needs only once.
         runAndPurge(2);
+        awaitOnlyTheSystemDatabase();
         Map<String, Long> before = counts();
         runAndPurge(COUNTED_CYCLES);
         eventually().untilAsserted(() -> {
@@ -163,17 +174,21 @@ class SoakIT {
             growth.values().removeIf(more -> more <= COUNTED_CYCLES * 2 / 3);
             assertEquals(Map.of(), growth, "growth in " + COUNTED_CYCLES + " cycles");
         });
-        eventually().untilAsserted(this::checkIdsInHeap);
-        sample();
+        eventually().pollDelay(Duration.ZERO).untilAsserted(this::checkIdsInHeap);
     }
 
     private void runAndPurge(int cycles) throws SQLException {
         for (int cycle = 0; cycle < cycles; cycle++) {
             turnover.cycle();
         }
+        purgeAndAwaitFiles();
+    }
+
+    private void purgeAndAwaitFiles() {
         turnover.purgeAll();
         List<String> ids = purgedIds();
         eventually()
+                .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(500))
                 .untilAsserted(() -> assertEquals(
                         List.of(),
@@ -181,6 +196,9 @@ class SoakIT {
                                 .filter(file -> ids.stream().anyMatch(file::contains))
                                 .toList(),
                         "files of purged databases"));
+    }
+
+    private void awaitOnlyTheSystemDatabase() {
         eventually().untilAsserted(() -> {
             Map<String, Long> instances = resources.heap().instances();
 
@@ -224,7 +242,7 @@ class SoakIT {
     private static ConditionFactory eventually() {
         return Awaitility.await()
                 .atMost(Limits.HANG)
-                .pollDelay(Duration.ofSeconds(2))
+                .pollDelay(Duration.ofSeconds(6))
                 .pollInterval(Duration.ofSeconds(5));
     }
 

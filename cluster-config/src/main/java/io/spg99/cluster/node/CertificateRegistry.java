@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.CertificateRecords;
+import io.spg99.storage.thread.Repetition;
 import java.math.BigInteger;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -30,7 +31,8 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  * on                          does
  * a change made on this node  sends its copy to all peers, and answers when it is stored
  * a new peer                  sends its copy to that peer
- * a tick                      reads the node's own certificates, and sends a digest to the next peer
+ * a tick                      reads the node's own certificates, and sends a digest to the next peer, though rarely
+ *                             if nothing has changed
  * a digest                    answers with its copy if that differs, which makes up for lost messages
  * another node's copy         merges it
  * </pre>
@@ -86,6 +88,8 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     /** Each certificate is taken over once, or two nodes with copies of one directory would take turns for ever. */
     private final Set<BigInteger> takenOver = new HashSet<>();
+
+    private final Repetition repetition = new Repetition();
 
     private CertificateRecords records;
     private List<ActorRef<Message>> peers = List.of();
@@ -147,6 +151,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     }
 
     private void onPeers(Set<ActorRef<Message>> all) {
+        repetition.onChange();
         List<ActorRef<Message>> before = peers;
         peers = all.stream()
                 .filter(peer -> !peer.equals(getContext().getSelf()))
@@ -159,7 +164,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
             reading = true;
             getContext().pipeToSelf(ports.own().get(), (own, failure) -> new Own(failure == null ? own : List.of()));
         }
-        if (!peers.isEmpty()) {
+        if (repetition.onTick() && !peers.isEmpty()) {
             peers.get(Math.floorMod(ticks++, peers.size()))
                     .tell(new Digest(records.digest(), getContext().getSelf()));
         }
@@ -188,11 +193,14 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     private void onDigest(Digest digest) {
         if (digest.digest() != records.digest()) {
             digest.from().tell(new Copy(records));
+            // This node may be the one that lacks something, and gets it only for a digest of its own.
+            repetition.onChange();
         }
     }
 
     private void publish(CertificateRecords next) {
         use(next);
+        repetition.onChange();
         peers.forEach(peer -> peer.tell(new Copy(records)));
     }
 

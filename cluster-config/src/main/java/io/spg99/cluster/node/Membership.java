@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.compute.source.SourcePolicy;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -61,6 +62,7 @@ final class Membership {
         ActorSystem<T> system = ActorSystem.create(
                 guardian, systemName(settings), ActorSystemSetup.create(setups.toArray(Setup[]::new)));
         RemotingShutdown.limit(system);
+        GossipPacer.start(system);
         Cluster cluster = Cluster.get(system);
         // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
         List<Address> seeds = settings.seeds().stream()

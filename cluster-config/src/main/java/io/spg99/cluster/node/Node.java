@@ -222,7 +222,7 @@ public final class Node {
         serveDatabases(compute, gatewaySettings, gate, wait);
     }
 
-    private void watchForRecovery() {
+    private void watchForRecovery() throws IOException {
         Optional<SystemTimeline> bucket = settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)
                 ? Optional.of(context.systemTimeline())
                 : Optional.empty();
@@ -231,7 +231,11 @@ public final class Node {
                         bucket,
                         RecoveryWatch.INTERVAL,
                         context.resources().blocking(),
-                        () -> superseded.complete(null)),
+                        () -> superseded.complete(null),
+                        // A local directory answers in the same way when it is missing itself.
+                        ObjectStorage.bucket(context.config()).isPresent()
+                                ? context.resources().requests()::confirmRead
+                                : () -> {}),
                 "recovery-watch");
     }
 

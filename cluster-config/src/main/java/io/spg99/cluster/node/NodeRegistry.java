@@ -6,6 +6,7 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
+import io.spg99.storage.thread.Repetition;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -39,7 +40,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
  * <pre>
  * on                          does
  * a member has changed        a control node records that, and sends its copy to a member that is new
- * a tick                      reports to the control nodes; a control node corrects entries that stay wrong
+ * a tick                      reports to the control nodes, rarely if nothing has changed; a control node corrects
+ *                             entries that stay wrong
  * a report with a digest      answers with its copy if that differs
  * another node's copy         merges it, and answers with the result if the sender lacks something
  * an operator's request       sends the changed copy to all members, and answers when it is stored
@@ -99,7 +101,12 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     private final Map<Long, Load> loads = new HashMap<>();
 
+    private final Repetition repetition = new Repetition();
+
     private NodeRecords records;
+
+    /** The last report to the control nodes; empty if one of them may lack it. */
+    private Optional<Report> reported = Optional.empty();
 
     /** The entries that contradicted the members at the last tick. */
     private Set<String> contradicting = Set.of();
@@ -174,13 +181,15 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 sendCopy(registryOf(member));
             }
         }
-        report();
+        reported = Optional.empty();
+        report(false);
     }
 
     private void onReachability(ClusterEvent.ReachabilityEvent event) {
         boolean reachable = event instanceof ClusterEvent.ReachableMember;
         members.computeIfPresent(
                 event.member().uniqueAddress().longUid(), (uid, member) -> member.withReachable(reachable, now()));
+        reported = Optional.empty();
     }
 
     /** Another node may see a change a moment earlier, so an entry is wrong only if it contradicts at two ticks. */
@@ -193,7 +202,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                     .forEach(name -> use(records.corrected(name, members.values(), now())));
         }
         file.store(records);
-        report();
+        report(repetition.onTick());
     }
 
     private void onReport(Report report) {
@@ -245,12 +254,13 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         if (drainChanges) {
             getContext().getLog().info(drained ? "this node is drained" : "this node is no longer drained");
             ports.drain().accept(drained);
-            report();
+            report(false);
         }
         file.store(records);
     }
 
-    private void report() {
+    /** @param repeat whether a report is sent that says nothing new */
+    private void report(boolean repeat) {
         DrainCheck.Result drain = records.drained(self.name()) ? ports.check().get() : DrainCheck.Result.PROCEEDING;
         Load last = loads.get(self.uid());
         long drainedSince = 0;
@@ -268,6 +278,12 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         loads.put(self.uid(), load);
         Report report =
                 new Report(self.uid(), load, records.digest(), getContext().getSelf());
+        if (!reported.equals(Optional.of(report))) {
+            reported = Optional.of(report);
+            repetition.onChange();
+        } else if (!repeat) {
+            return;
+        }
         peers().filter(member -> member.facts().has(Role.CONTROL))
                 .forEach(member -> registryOf(member).tell(report));
     }

@@ -45,6 +45,16 @@ public final class RecoveryWatch {
      */
     public static Behavior<Message> create(
             Optional<SystemTimeline> bucket, Duration interval, Executor blocking, Runnable onSuperseded) {
+        return create(bucket, interval, blocking, onSuperseded, () -> {});
+    }
+
+    /** @param onRead is called after each request that has worked, which saves health a request of its own */
+    public static Behavior<Message> create(
+            Optional<SystemTimeline> bucket,
+            Duration interval,
+            Executor blocking,
+            Runnable onSuperseded,
+            Runnable onRead) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             context.getSystem()
                     .receptionist()
@@ -57,7 +67,7 @@ public final class RecoveryWatch {
             context.getSelf().tell(Tick.INSTANCE);
             return Behaviors.receiveMessage(message -> {
                 switch (message) {
-                    case Tick tick -> bucket.ifPresent(timeline -> read(context, timeline, blocking));
+                    case Tick tick -> bucket.ifPresent(timeline -> read(context, timeline, blocking, onRead));
                     case Read read -> onRead(context, timers, read, interval);
                     case Listed listed -> {
                         if (listed.superseded()) {
@@ -71,10 +81,13 @@ public final class RecoveryWatch {
     }
 
     /** Commits go on while the bucket is away, so a failed request stops nothing. Health reports the outage. */
-    private static void read(ActorContext<Message> context, SystemTimeline timeline, Executor blocking) {
+    private static void read(
+            ActorContext<Message> context, SystemTimeline timeline, Executor blocking, Runnable onRead) {
         context.pipeToSelf(Blocking.run(blocking, timeline::isSuperseded), (superseded, failure) -> {
             if (failure != null) {
                 LOG.debug("cannot read whether the platform was recovered", failure);
+            } else {
+                onRead.run();
             }
             return new Read(failure == null && superseded);
         });

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.compute.capacity.Room;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.ClusterNodes.Changed;
@@ -41,8 +42,14 @@ class NodeRegistryTest {
 
     private static final String HOST = "127.0.0.1";
 
-    /** Only the test decides that a node is lost, however busy the machine is. */
-    private static final String PATIENT = "pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s";
+    /**
+     * Only the test decides that a node is lost, however busy the machine is. Pekko does not gossip by itself, so each
+     * change of a member also shows that {@link GossipPacer} works.
+     */
+    private static final String PATIENT = """
+            pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s
+            pekko.cluster.gossip-interval = 1h
+            """;
 
     @TempDir
     private Path directory;
@@ -122,6 +129,14 @@ class NodeRegistryTest {
         assertLoadsTravelBetweenReleases(first.system());
         Running second = start("db2", first.address());
         await(() -> assertEquals(List.of("up", "up"), first.states()));
+
+        first.system().receptionist();
+        await(() -> first.system()
+                .classicSystem()
+                .actorSelection(GossipPacer.RECEPTIONIST)
+                .resolveOne(Duration.ofMinutes(1))
+                .toCompletableFuture()
+                .join());
 
         first.change("db2", Change.DRAIN);
         await(() -> assertEquals(List.of("up", "drained"), first.states()));

@@ -1,7 +1,10 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.storage.thread.Repetition;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -29,14 +32,20 @@ final class NodeStateExchange {
     /** The state of this node or of another one. */
     record Told(NodeState state) implements Message, LifecycleMessage {}
 
-    private record Listed(Set<ActorRef<Message>> reachable) implements Message {}
+    private record Listed(Set<ActorRef<Message>> reachable, Set<ActorRef<Message>> all) implements Message {}
 
     private enum Send implements Message {
-        INSTANCE
+        CHANGED,
+        REPEAT
     }
 
     private final NodeStates states;
     private final TimerScheduler<Message> timers;
+    private final Repetition repetition = new Repetition();
+
+    /** The last state of each other node, also while it is unreachable, because it may not repeat it for seconds. */
+    private final Map<Address, NodeState> heard = new HashMap<>();
+
     private Set<ActorRef<Message>> peers = Set.of();
     private Optional<NodeState> own = Optional.empty();
     private boolean batching;
@@ -53,7 +62,9 @@ final class NodeStateExchange {
             receptionist.tell(Receptionist.subscribe(
                     KEY,
                     context.messageAdapter(
-                            Receptionist.Listing.class, listing -> new Listed(listing.getServiceInstances(KEY)))));
+                            Receptionist.Listing.class,
+                            listing -> new Listed(
+                                    listing.getServiceInstances(KEY), listing.getAllServiceInstances(KEY)))));
             return Behaviors.receiveMessage(new NodeStateExchange(states, timers)::onMessage);
         }));
     }
@@ -61,14 +72,15 @@ final class NodeStateExchange {
     private Behavior<Message> onMessage(Message message) {
         switch (message) {
             case Told told -> onTold(told.state());
-            case Listed listed -> onListed(listed.reachable());
-            case Send send -> send();
+            case Listed listed -> onListed(listed);
+            case Send send -> send(send);
         }
         return Behaviors.same();
     }
 
     private void onTold(NodeState state) {
         if (state.address().hasGlobalScope()) {
+            heard.put(state.address(), state);
             if (addresses().contains(state.address())) {
                 states.put(state);
             }
@@ -79,11 +91,18 @@ final class NodeStateExchange {
         }
     }
 
-    private void onListed(Set<ActorRef<Message>> reachable) {
-        peers = reachable.stream()
+    private void onListed(Listed listed) {
+        peers = listed.reachable().stream()
                 .filter(peer -> peer.path().address().hasGlobalScope())
                 .collect(Collectors.toUnmodifiableSet());
-        states.keepOnly(addresses());
+        heard.values()
+                .removeIf(state -> listed.all().stream()
+                        .noneMatch(peer -> peer.path().address().equals(state.address())));
+        Set<Address> reachable = addresses();
+        states.keepOnly(reachable);
+        heard.values().stream()
+                .filter(state -> reachable.contains(state.address()))
+                .forEach(states::put);
         sendSoon();
     }
 
@@ -94,15 +113,20 @@ final class NodeStateExchange {
     private void sendSoon() {
         if (!batching) {
             batching = true;
-            timers.startSingleTimer(Send.INSTANCE, BATCH);
+            timers.startSingleTimer(Send.class, Send.CHANGED, BATCH);
         }
     }
 
-    private void send() {
+    private void send(Send reason) {
         batching = false;
-        own.ifPresent(state -> peers.forEach(peer -> peer.tell(new Told(state))));
+        if (reason == Send.CHANGED) {
+            repetition.onChange();
+        }
+        if (repetition.onTick()) {
+            own.ifPresent(state -> peers.forEach(peer -> peer.tell(new Told(state))));
+        }
         if (!peers.isEmpty()) {
-            timers.startSingleTimer(Send.INSTANCE, REPEAT);
+            timers.startSingleTimer(Send.class, Send.REPEAT, REPEAT);
         }
     }
 }

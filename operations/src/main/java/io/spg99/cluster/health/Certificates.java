@@ -4,8 +4,10 @@ import com.typesafe.config.Config;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.storage.tls.FollowedFiles;
 import io.spg99.storage.tls.IdentityKeys;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
@@ -13,10 +15,12 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
-/** Reads when the certificates of a node expire. It reads the files each time, because they can change. */
+/** Reads when the certificates of a node expire. It parses a file again only after a change, because that is slow. */
 public final class Certificates {
 
     static final String CA = "ca";
@@ -25,6 +29,8 @@ public final class Certificates {
     private final Path pki;
     private final List<String> names;
     private final Optional<Config> settings;
+
+    private final Map<Path, FollowedFiles<List<X509Certificate>>> chains = new HashMap<>();
 
     /** Like the Gateway's, it keeps the last usable certificate while the files are broken. */
     private Optional<OperatorCertificate> operators = Optional.empty();
@@ -58,10 +64,20 @@ public final class Certificates {
                 .map(end -> new CertificateFigures(name, end));
     }
 
-    private static List<X509Certificate> chain(Path file) {
+    private List<X509Certificate> chain(Path file) {
+        try {
+            return chains.computeIfAbsent(file, path -> new FollowedFiles<>(List.of(path), replacing -> parse(path)))
+                    .get();
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+
+    /** Only a failure that can end without a change of the file is thrown, so that the next call reads it again. */
+    private static List<X509Certificate> parse(Path file) throws IOException {
         try {
             return IdentityKeys.certificates(file);
-        } catch (IOException | GeneralSecurityException e) {
+        } catch (NoSuchFileException | GeneralSecurityException e) {
             return List.of();
         }
     }

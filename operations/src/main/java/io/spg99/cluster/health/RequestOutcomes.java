@@ -37,6 +37,11 @@ public final class RequestOutcomes implements RequestObserver {
         }
     }
 
+    /** Counts a read whose caller has checked that only the object is missing, and not the bucket. */
+    public void confirmRead() {
+        reads.increment();
+    }
+
     Counts counts() {
         return new Counts(reads.sum(), writes.sum(), failedReads.sum(), failedWrites.sum());
     }

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -55,6 +56,15 @@ class ObjectStorageWatchTest implements ObjectStorageWatch.Probe {
 
     @Override
     public void close() {}
+
+    @Test
+    void givenAnIdleNode_whenItLooksForARecoveryEveryTenSeconds_thenThatReplacesEveryOtherProbe() {
+        for (int look = 0; look < 6; look++) {
+            requests.confirmRead();
+            pass(10);
+        }
+        assertEquals(Collections.nCopies(6, "read"), probes);
+    }
 
     private void pass(int seconds) {
         for (int i = 0; i < seconds; i++) {

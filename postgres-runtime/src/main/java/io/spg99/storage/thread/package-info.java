@@ -1,4 +1,4 @@
-/** Threads, time and waiting of blocking code, as a port. */
+/** Threads, time and waiting of blocking code, as a port, and the timing of work that is repeated or put off. */
 @NullMarked
 package io.spg99.storage.thread;
 

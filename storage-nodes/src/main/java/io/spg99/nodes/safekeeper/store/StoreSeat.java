@@ -10,6 +10,7 @@ import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.StoreReport;
+import io.spg99.storage.thread.Repetition;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -111,6 +112,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     /** Lists the data directories of this group only. */
     private final ServiceKey<StoreMessage> storesKey;
+
+    private final Repetition repetition = new Repetition();
 
     private Set<ActorRef<StoreMessage>> stores = Set.of();
     private Set<ActorRef<StoreReport>> listeners = Set.of();
@@ -216,7 +219,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 refill();
             }
             default -> {
-                greet();
+                repeatGreeting();
                 look();
                 catchingUp.ifPresent(this::lookAtWriters);
                 report();
@@ -227,16 +230,33 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     /** Only a tick schedules the next one. If greetings did, frequent ones would postpone it forever. */
     private void lookLater() {
-        boolean settled = standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
-        timers.startSingleTimer(Tick.LOOK, settled ? LOOK_EVERY : LOOK_OFTEN);
+        timers.startSingleTimer(Tick.LOOK, isSettled() ? LOOK_EVERY : LOOK_OFTEN);
+    }
+
+    private boolean isSettled() {
+        return standing instanceof Standing.Seated && others.size() > 1 && catchingUp.isEmpty();
     }
 
     // Membership
 
+    /** A store that waits for something needs answers. Between settled ones, a greeting only replaces a lost one. */
+    private void repeatGreeting() {
+        if (!isSettled()) {
+            greet();
+        } else if (repetition.onTick()) {
+            greet(false);
+        }
+    }
+
     private void greet() {
+        repetition.onChange();
+        greet(true);
+    }
+
+    private void greet(boolean asks) {
         stores.stream()
                 .filter(store -> !store.equals(getContext().getSelf()))
-                .forEach(store -> store.tell(hello(true)));
+                .forEach(store -> store.tell(hello(asks)));
     }
 
     private StoreMessage.Hello hello(boolean asks) {

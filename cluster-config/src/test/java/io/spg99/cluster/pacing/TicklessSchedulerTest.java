@@ -1,0 +1,133 @@
+package io.spg99.cluster.pacing;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.Scheduler;
+import org.apache.pekko.event.NoLogging;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import scala.concurrent.ExecutionContext;
+
+class TicklessSchedulerTest {
+
+    private static final long MILLI = 1_000_000;
+    private static final long TICK = 20 * MILLI;
+    private static final Duration SOON = Duration.ofMillis(1);
+    private static final Duration NEVER = Duration.ofDays(100_000);
+    private static final ExecutionContext DIRECTLY = ExecutionContext.fromExecutor(Runnable::run);
+
+    private final BlockingQueue<String> fired = new LinkedBlockingQueue<>();
+    private final TicklessScheduler scheduler = new TicklessScheduler(
+            ConfigFactory.parseString("pekko.scheduler.tick-duration = 1ms"),
+            NoLogging.getInstance(),
+            Thread.ofPlatform().daemon().factory());
+
+    @AfterEach
+    void close() {
+        scheduler.close();
+    }
+
+    private Cancellable once(Duration delay, String name) {
+        return scheduler.scheduleOnce(delay, () -> fired.add(name), DIRECTLY);
+    }
+
+    private void expect(String name) throws InterruptedException {
+        assertEquals(name, fired.poll(2, TimeUnit.MINUTES));
+    }
+
+    @Test
+    void aSingleTimerIsNeverEarlyAndAtMostOneTickLate() {
+        for (long now = 0; now < 200 * MILLI; now += 7 * MILLI + 1) {
+            for (long delay : List.of(1L, TICK, 100 * MILLI, 5000 * MILLI)) {
+                long late = TicklessScheduler.due(now, delay, false, TICK) - now - delay;
+                assertTrue(late >= 0 && late < TICK, "now=" + now + " delay=" + delay + " late=" + late);
+            }
+        }
+    }
+
+    @Test
+    void periodicTimersKeepTheirIntervalsAndShareTenWakeUpsASecond() {
+        long minute = 60_000 * MILLI;
+        Set<Long> wakeUps = new HashSet<>();
+        for (long interval : List.of(100 * MILLI, 200 * MILLI, 500 * MILLI, 1000 * MILLI)) {
+            for (long start = 0; start < 50 * MILLI; start += 7 * MILLI) {
+                int runs = 0;
+                // Each repetition is scheduled only when its task has run.
+                for (long due = TicklessScheduler.due(start, interval, true, TICK);
+                        due <= minute;
+                        due = TicklessScheduler.due(due + 30 * MILLI, interval, true, TICK)) {
+                    wakeUps.add(due);
+                    runs++;
+                }
+                assertEquals(minute / interval, runs);
+            }
+        }
+        assertEquals(600, wakeUps.size());
+    }
+
+    @Test
+    void aTimerThatIsDueSoonerThanAllOthersFiresFirst() throws InterruptedException {
+        Cancellable later = once(NEVER, "later");
+        for (int round = 0; round < 20; round++) {
+            Cancellable sooner = once(SOON, "sooner");
+            expect("sooner");
+            assertFalse(sooner.cancel(), "it has fired");
+            assertFalse(sooner.isCancelled());
+        }
+        assertTrue(later.cancel());
+        assertTrue(later.isCancelled());
+        assertFalse(later.cancel());
+    }
+
+    @Test
+    void aTaskThatItsExecutorRefusesStopsNoOtherTimer() throws InterruptedException {
+        scheduler.scheduleOnce(SOON, () -> {}, ExecutionContext.fromExecutor(task -> {
+            fired.add("refused");
+            throw new IllegalStateException("refused");
+        }));
+        expect("refused");
+        once(SOON, "next");
+        expect("next");
+    }
+
+    @Test
+    void periodicTimersRepeatUntilTheyAreCancelled() throws InterruptedException {
+        for (boolean fixedRate : List.of(false, true)) {
+            Runnable task = () -> fired.add("again");
+            Cancellable timer = fixedRate
+                    ? scheduler.scheduleAtFixedRate(Duration.ZERO, SOON, task, DIRECTLY)
+                    : scheduler.scheduleWithFixedDelay(SOON, SOON, task, DIRECTLY);
+            for (int run = 0; run < 3; run++) {
+                expect("again");
+            }
+            assertTrue(timer.cancel());
+            // Timers fire on one thread, so a run that had begun has ended before this one.
+            once(SOON, "end");
+            while (!"end".equals(fired.take())) {}
+            once(SOON.multipliedBy(5), "nothing between");
+            expect("nothing between");
+        }
+    }
+
+    @Test
+    void closingRunsOnlyTheTasksThatAskForItAndRefusesNewOnes() {
+        once(NEVER, "ordinary");
+        scheduler.scheduleOnce(NEVER, (Scheduler.TaskRunOnClose) () -> fired.add("on close"), DIRECTLY);
+        scheduler.close();
+        assertEquals(List.of("on close"), new ArrayList<>(fired));
+        assertThrows(IllegalStateException.class, () -> once(SOON, "late"));
+    }
+}

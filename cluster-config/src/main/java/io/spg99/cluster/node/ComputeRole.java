@@ -24,6 +24,7 @@ import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ReplicaMetrics;
 import io.spg99.lifecycle.database.ReplicaServices;
+import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
@@ -44,6 +45,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -65,6 +67,9 @@ final class ComputeRole {
     /** How long a Pageserver may take to stop a redo worker that is working on a deleted timeline. */
     private static final Duration FORGET_LIMIT = Duration.ofSeconds(10);
 
+    /** The system database's archive waits this long for the catalog, which may be waiting for that database. */
+    private static final Duration ROUTINE_LIMIT = Duration.ofSeconds(1);
+
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
@@ -77,6 +82,10 @@ final class ComputeRole {
 
     /** These have no catalog and no metering, because the system database starts before either exists. */
     private final DatabaseServices services;
+
+    /** Until the catalog is open, no commit counts as routine. */
+    private volatile RoutineCommits routine =
+            mark -> CompletableFuture.completedStage(new RoutineCommits.Answer(false, mark));
 
     private ComputeRole(NodeContext node, StorageDiscovery discovery, HistoryGate gate) {
         this.node = node;
@@ -104,7 +113,11 @@ final class ComputeRole {
     ActorRef<Database.Command> startSystemDatabase() {
         return SystemDatabase.start(
                 node.system(),
-                services,
+                services.with(services.historyServices()
+                        .withRoutine(mark -> routine.since(mark)
+                                .toCompletableFuture()
+                                .copy()
+                                .orTimeout(ROUTINE_LIMIT.toMillis(), TimeUnit.MILLISECONDS))),
                 new SystemDatabase.Surroundings(
                         systemTimeline,
                         timeline -> new Base(
@@ -116,6 +129,7 @@ final class ComputeRole {
 
     /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
     ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, Drain drain) {
+        routine = catalog.metrics()::onlyBatchesSince;
         ShardedDatabases databases = ShardedDatabases.host(
                 node.system(),
                 services.with(

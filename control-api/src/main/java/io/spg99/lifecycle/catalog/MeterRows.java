@@ -2,6 +2,7 @@ package io.spg99.lifecycle.catalog;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.MeterStore;
@@ -45,6 +46,15 @@ public final class MeterRows implements MeterStore {
     private static final String THINNED = "SELECT date_bin(make_interval(secs => ?), at, 'epoch') AS slot, "
             + each(figure -> (figure.kind() == Figure.Kind.SUM ? "sum(" : "max(") + figure.word() + ")")
             + " FROM catalog.sample WHERE database_id = ? AND step = ? AND at >= ? AND at < ? GROUP BY slot ORDER BY slot";
+
+    /** A row's {@code xmin} is the lower half of the ID of the transaction that wrote it. */
+    private static final String ONLY_BATCHES = """
+            SELECT high - mark = (SELECT count(*) FROM catalog.usage_writer w
+                                  WHERE (w.xmin::text::bigint - mark) & 4294967295 < high - mark),
+                   low
+            FROM (SELECT ?::bigint AS mark, pg_snapshot_xmin(s)::text::bigint AS low,
+                         pg_snapshot_xmax(s)::text::bigint AS high
+                  FROM pg_current_snapshot() s) ids""";
 
     private final Sql sql;
     private final UsageRows usage;
@@ -90,6 +100,22 @@ public final class MeterRows implements MeterStore {
             mark.setTimestamp(3, Timestamp.from(clock.instant()));
             return mark.executeUpdate() == 1;
         }
+    }
+
+    /**
+     * Implements {@link RoutineCommits}. Each batch writes its node's row in {@code usage_writer}, so all transactions
+     * were batches if those rows account for every transaction ID from the mark on.
+     */
+    public CompletionStage<RoutineCommits.Answer> onlyBatchesSince(long mark) {
+        return sql.transaction(connection -> {
+            try (PreparedStatement select = connection.prepareStatement(ONLY_BATCHES)) {
+                select.setLong(1, mark);
+                try (ResultSet row = select.executeQuery()) {
+                    row.next();
+                    return new RoutineCommits.Answer(row.getBoolean(1), row.getLong(2));
+                }
+            }
+        });
     }
 
     /** In one order on all nodes, so that none waits for another that waits for it. */

@@ -1,11 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterStore;
 import io.spg99.lifecycle.metrics.Resolution;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -91,6 +94,25 @@ class MeterRowsTest {
 
     private MeterStore.Batch batch(List<MeterStore.Measured> measured, List<MeterStore.Used> used) {
         return new MeterStore.Batch("node-1", ++number, measured, List.of(), used);
+    }
+
+    @Test
+    void onlyBatchesCountAsRoutineCommits() throws SQLException {
+        MeterRows rows = catalog.metrics();
+        assertFalse(get(rows.onlyBatchesSince(0)).only());
+        // Other tests use transaction IDs of the same server, and those count as other commits.
+        Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> {
+            long mark = get(rows.onlyBatchesSince(0)).mark();
+            get(rows.write(batch(List.of(measured(0, awake(1))), List.of())));
+            get(rows.write(new MeterStore.Batch("node-2", number, List.of(), List.of(), List.of())));
+            RoutineCommits.Answer answer = get(rows.onlyBatchesSince(mark));
+            return answer.only() && answer.mark() == mark + 2;
+        });
+
+        long mark = get(rows.onlyBatchesSince(0)).mark();
+        run("CREATE TABLE other ()");
+        get(rows.write(batch(List.of(measured(10, awake(1))), List.of())));
+        assertFalse(get(rows.onlyBatchesSince(mark)).only());
     }
 
     private static MeterStore.Measured measured(int second, Sample sample) {

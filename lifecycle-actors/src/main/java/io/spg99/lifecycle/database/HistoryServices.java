@@ -13,6 +13,7 @@ import java.util.function.Supplier;
  * @param whyNoSeals says why the cluster can have no branch or restore at the moment, if that is so
  * @param lags shows how far snapshots and the archive are behind
  * @param isRunning tells whether this node has heard from a Safekeeper of a group lately
+ * @param routineCommits is present only for the system database
  */
 public record HistoryServices(
         TimelineHistories timelines,
@@ -20,7 +21,19 @@ public record HistoryServices(
         Supplier<Optional<String>> whyNoSeals,
         StorageLags lags,
         Predicate<SafekeeperGroup> isRunning,
-        DeletionPolicy deletions) {
+        DeletionPolicy deletions,
+        Optional<RoutineCommits> routineCommits) {
+
+    /** For the databases of tenants. */
+    public HistoryServices(
+            TimelineHistories timelines,
+            int recovery,
+            Supplier<Optional<String>> whyNoSeals,
+            StorageLags lags,
+            Predicate<SafekeeperGroup> isRunning,
+            DeletionPolicy deletions) {
+        this(timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.empty());
+    }
 
     /** Keeps no deleted database. */
     public HistoryServices(
@@ -44,7 +57,11 @@ public record HistoryServices(
     }
 
     public HistoryServices with(DeletionPolicy policy) {
-        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, policy);
+        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, policy, routineCommits);
+    }
+
+    public HistoryServices withRoutine(RoutineCommits commits) {
+        return new HistoryServices(timelines, recovery, whyNoSeals, lags, isRunning, deletions, Optional.of(commits));
     }
 
     /** Returns services that refuse every request, as if no Pageserver could ever be reached. */

@@ -22,6 +22,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;
@@ -55,12 +56,15 @@ import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -170,6 +174,56 @@ class DatabaseHistoryTest {
                 .until(
                         () -> world.describe(0, end).history(),
                         view -> view.archivedLsn().equals(Optional.of(end.toString())));
+    }
+
+    /** Like the system database, it asks before each upload whether that has only routine commits. */
+    private World runningWithRoutine(AtomicBoolean routine) {
+        HistoryServices services =
+                new HistoryServices(histories, 0, Optional::empty, new StorageLags(Clock.systemUTC(), 16_000));
+        World world = new World(
+                KIT,
+                services.withRoutine(
+                        mark -> CompletableFuture.completedStage(new RoutineCommits.Answer(routine.get(), mark))));
+        world.create();
+        world.wake(2);
+        return world;
+    }
+
+    @Test
+    void givenOnlyRoutineCommits_thenTheUploadWaitsWithoutALagUntilThereIsAnotherCommit() {
+        AtomicBoolean routine = new AtomicBoolean(true);
+        World world = runningWithRoutine(routine);
+        world.say(walAt(END));
+        world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+        for (int check = 0; check < 3; check++) {
+            world.timePasses(Duration.ofSeconds(3));
+            world.awaitEvent(HistoryEvent.CommitsChecked.class);
+            // An upload would have asked the quorum before this does.
+            assertEquals(0, world.describe(0, END).history().archiveLagSeconds());
+        }
+
+        routine.set(false);
+        world.timePasses(Duration.ofSeconds(3));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
+        archive(END);
+    }
+
+    @Test
+    void givenTheSystemDatabase_whenLittleWalFollowsItsSnapshot_thenThePageserverIsNotTold() {
+        World world = runningWithRoutine(new AtomicBoolean(true));
+        world.say(walAt(END));
+        PageserverCommand.Advance first = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+        first.replyTo().tell(new PageserverReply.Snapshot(first.timeline(), END, Samples.BASE.start(), 1));
+        world.expectQuorum(QuorumCommand.Horizon.class);
+
+        world.say(walAt(END.plus(8)));
+        world.say(walAt(END.plus(992)));
+        world.say(walAt(END.plus(1000)));
+        assertEquals(
+                END.plus(1000),
+                world.pageserver
+                        .expectMessageClass(PageserverCommand.Advance.class)
+                        .end());
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.metrics.FakeMeterStore;
 import io.spg99.lifecycle.metrics.MeterBook;
@@ -374,6 +375,14 @@ final class World {
         Database.Command message = received.receiveMessage();
         while (!(message instanceof InternalMessage.Answered<?> answered
                 && answered.outcome().equals(new Outcome.Ok<>(reply)))) {
+            message = received.receiveMessage();
+        }
+    }
+
+    /** Returns when the actor has got an event of this kind. */
+    void awaitEvent(Class<? extends HistoryEvent> kind) {
+        Database.Command message = received.receiveMessage();
+        while (!(message instanceof InternalMessage.FromHistory from && kind.isInstance(from.event()))) {
             message = received.receiveMessage();
         }
     }

@@ -14,11 +14,11 @@ import java.util.function.Consumer;
 
 /**
  * Refuses to recover a platform that still runs, as far as that can be seen: a seed node answers, or the WAL in the
- * bucket grows. A platform that is idle writes nothing, so the operator is asked as well.
+ * bucket grows. A platform that is idle or only read writes too little, so the operator is asked as well.
  */
 final class SignsOfLife {
 
-    /** While any database is awake, the catalog gets a commit every 10 s, which is archived some seconds later. */
+    /** A database that commits at least every 10 s makes its archive grow within this time. */
     private static final Duration QUIET = Duration.ofSeconds(15);
 
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
@@ -70,6 +71,8 @@ public final class Archiving {
     private final StorageProgress storage;
     private final Boot boot;
     private final CatalogProjection projection;
+
+    private final ArchiveDelay delay = new ArchiveDelay();
 
     private final List<Caller> callers = new ArrayList<>();
     private long lastCaller;
@@ -261,6 +264,32 @@ public final class Archiving {
 
     /** Handles {@link Timer#ARCHIVE}. Only a confirmed position tells up to what time the archive is complete. */
     void onUploadDue(Existing database) {
+        Optional<RoutineCommits> routine = actor.services().historyServices().routineCommits();
+        if (routine.isPresent() && hasRegularUpload(database)) {
+            actor.pipe(() -> routine.get().since(delay.mark()), HistoryEvent.CommitsChecked::new);
+        } else {
+            confirmAndUpload(database);
+        }
+    }
+
+    /** Whether an upload is due for which nobody waits. */
+    private boolean hasRegularUpload(Existing database) {
+        return next.isPresent() && database.lifecycle() == Lifecycle.READY && callers.isEmpty() && failures == 0;
+    }
+
+    void onCommitsChecked(Existing database, HistoryEvent.CommitsChecked checked) {
+        Optional<RoutineCommits.Answer> answer = checked.outcome() instanceof Outcome.Ok<RoutineCommits.Answer> ok
+                ? Optional.of(ok.value())
+                : Optional.empty();
+        if (delay.mayWait(answer, actor.now()) && hasRegularUpload(database)) {
+            storage.onUploadDelayed();
+            actor.timers().start(Timer.ARCHIVE, INTERVAL);
+        } else {
+            confirmAndUpload(database);
+        }
+    }
+
+    private void confirmAndUpload(Existing database) {
         if (next.isPresent() && database.lifecycle() == Lifecycle.READY) {
             confirm(database, NO_CALLER);
         } else {

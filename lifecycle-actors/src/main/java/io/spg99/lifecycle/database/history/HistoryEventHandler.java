@@ -55,6 +55,7 @@ public final class HistoryEventHandler {
         return switch (event) {
             case HistoryEvent.Proceed proceed -> proceed(database);
             case HistoryEvent.Confirmed confirmed -> Step.act(() -> archiving.onConfirmed(database, confirmed));
+            case HistoryEvent.CommitsChecked checked -> Step.act(() -> archiving.onCommitsChecked(database, checked));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
             case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.message;
 
+import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Retained;
@@ -23,6 +24,8 @@ public sealed interface HistoryEvent {
     /** @param callers the number of the last caller that waited when the quorum was asked; 0 for a regular upload */
     record Confirmed(long callers, Instant at, Outcome<Optional<QuorumEvent.Advanced>> outcome)
             implements HistoryEvent {}
+
+    record CommitsChecked(Outcome<RoutineCommits.Answer> outcome) implements HistoryEvent {}
 
     record Archived(Upload upload, Outcome<HistoryAnswer.Archived> outcome) implements HistoryEvent {}
 

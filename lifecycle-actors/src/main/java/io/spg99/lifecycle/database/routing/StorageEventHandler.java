@@ -98,7 +98,7 @@ public final class StorageEventHandler {
         if (!stopping.isLeaving()) {
             boot.prepareAhead(database, advanced);
         }
-        storage.tellPageserver(database);
+        storage.tellPageserverIfWorthwhile(database, advanced);
         return advanced.over() ? projection.onMeasured(database) : Step.NOTHING;
     }
 

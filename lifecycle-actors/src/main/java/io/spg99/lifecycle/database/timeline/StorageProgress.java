@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.timeline;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
@@ -34,6 +35,9 @@ public final class StorageProgress {
 
     /** A writer that was killed during a stop leaves WAL after its last checkpoint, which no snapshot can contain. */
     private static final Duration LAST_SNAPSHOT_LIMIT = Duration.ofDays(1);
+
+    /** The system database reports no less WAL than this part of the amount that makes a snapshot due. */
+    private static final int ROUTINE_PARTS = 16;
 
     private final DatabaseContext actor;
     private final Computes computes;
@@ -95,6 +99,11 @@ public final class StorageProgress {
                 measures.walEnd().filter(end -> end.isAfter(archive.end())).map(end -> seenAt);
     }
 
+    /** The commits that the archive lacks so far are not meant to be there yet, so they are no lag. */
+    public void onUploadDelayed() {
+        unarchivedSince = Optional.empty();
+    }
+
     public void onSlots(List<SlotReport.Slot> slots) {
         measures = measures.withSlots(slots);
     }
@@ -137,6 +146,25 @@ public final class StorageProgress {
         snapshot.liveBytes().ifPresent(own -> measures = measures.with(new Measures.Live(own, snapshot.sharedBytes())));
         quorum.tell(new QuorumCommand.Horizon(snapshot.horizon()));
         computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
+    }
+
+    /**
+     * Passes the quorum's report on. The system database keeps a little WAL to itself: metrics make it grow all the
+     * time, and the Pageserver would spend dozens of requests on a snapshot of a few kB every ten minutes.
+     */
+    public void tellPageserverIfWorthwhile(Existing database, QuorumEvent.Advanced advanced) {
+        HistoryServices history = actor.services().historyServices();
+        long least = history.lags().walForSnapshot() / ROUTINE_PARTS;
+        boolean keeps = history.routineCommits().isPresent()
+                && database.lifecycle() == Lifecycle.READY
+                && !advanced.over()
+                && known(database)
+                        .snapshotEnd()
+                        .filter(snapshot -> snapshot.plus(least).isAfter(advanced.end()))
+                        .isPresent();
+        if (!keeps) {
+            tellPageserver(database);
+        }
     }
 
     /**

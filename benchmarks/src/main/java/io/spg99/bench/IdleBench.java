@@ -1,6 +1,8 @@
 package io.spg99.bench;
 
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.FarBucket;
+import io.spg99.tests.process.LoopbackCluster;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -8,18 +10,27 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
-/** What awake databases cost that nobody uses, beside as many idle stock PostgreSQL servers with the same settings, at the same time. */
+/**
+ * Measures what costs something while nobody uses it: awake databases, beside as many idle stock servers with the same
+ * settings, and the nodes of a cluster, beside those of another build. It also counts requests to the bucket.
+ */
 @Command(
         name = "idle",
-        footer = "spg99 bench idle --databases 20",
-        description = "Processor time and memory of awake databases that nobody uses, beside idle stock servers.",
+        footer = {"spg99 bench idle --databases 20", "spg99 bench idle --rows nodes,requests --baseline ../older/lib"},
+        description = "Processor time of idle databases and idle nodes, and their requests to the bucket.",
         mixinStandardHelpOptions = true)
 final class IdleBench extends Benchmark {
 
@@ -32,23 +43,95 @@ final class IdleBench extends Benchmark {
                 'max_logical_replication_workers', 'min_dynamic_shared_memory', 'pg_stat_statements.max')
             """;
 
+    private enum Row {
+        DATABASES,
+        NODES,
+        REQUESTS
+    }
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            paramLabel = "ROW",
+            description = "What to measure: databases, nodes, requests (default: databases). The last two need MinIO.")
+    private Set<Row> rows = EnumSet.of(Row.DATABASES);
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "DIR",
+            description = "A directory with all jars of another build, whose nodes idle beside those of this one.")
+    private Optional<Path> baseline = Optional.empty();
+
+    @Option(
+            names = "--rate",
+            defaultValue = "100",
+            description = "Transactions a second of the busy database in requests (default: ${DEFAULT-VALUE}).")
+    private int rate;
+
     @Option(names = "--databases", defaultValue = "100", description = "Databases (default: ${DEFAULT-VALUE}).")
     private int databases;
 
     @Option(
             names = "--settle",
             defaultValue = "30",
-            description = "Seconds from the last wake until the measurement begins (default: ${DEFAULT-VALUE}).")
+            description = "Seconds from the last start until the measurement begins (default: ${DEFAULT-VALUE}).")
     private int settleSeconds;
 
     @Option(
             names = "--seconds",
             defaultValue = "120",
-            description = "For which all idle and are measured (default: ${DEFAULT-VALUE}).")
+            description = "Seconds for which each row is measured (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
     @Override
+    void checkOptions() {
+        if (seconds < 1 || rate < 1 || settleSeconds < 0) {
+            throw new ParameterException(
+                    spec.commandLine(), "--seconds and --rate must be at least 1, and --settle at least 0.");
+        }
+        if (baseline.isPresent() && !(rows.contains(Row.NODES) && hasJars(baseline.get()))) {
+            throw new ParameterException(
+                    spec.commandLine(), "--baseline needs --rows nodes, and a directory with jars.");
+        }
+    }
+
+    private static boolean hasJars(Path directory) {
+        try {
+            return !IdleNodes.classPath(directory).isEmpty();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    @Override
     void measure(Path directory) throws Exception {
+        if (rows.contains(Row.DATABASES)) {
+            measureDatabases(directory);
+        }
+        if (rows.contains(Row.NODES) || rows.contains(Row.REQUESTS)) {
+            measureCluster(directory);
+        }
+    }
+
+    private void measureCluster(Path directory) throws Exception {
+        Optional<String> other =
+                baseline.isPresent() ? Optional.of(IdleNodes.classPath(baseline.get())) : Optional.empty();
+        try (FarBucket bucket = FarBucket.start(directory.resolve("s3"));
+                LoopbackCluster cluster = LoopbackCluster.start(
+                        directory.resolve("cluster"), bucket.settings(IdleNodes.PREFIX), Optional.empty())) {
+            if (rows.contains(Row.NODES)) {
+                new IdleNodes(bucket, settleSeconds, seconds).measure(cluster, other, directory.resolve("baseline"));
+            }
+            if (rows.contains(Row.REQUESTS)) {
+                new AwakeRequests(bucket, cluster).measure(rate, settleSeconds, seconds);
+            }
+        }
+    }
+
+    private void measureDatabases(Path directory) throws Exception {
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"), "--idle-timeout", "1h")) {
             Fleet fleet = Fleet.make(dev, databases);
             double withoutThem = ProcessMemory.megabytes(servers(dev));

@@ -22,11 +22,13 @@ public final class ClusterNodeProcess implements AutoCloseable {
     private final URI ready;
 
     /** Of another build; this one if it is empty. */
-    private Optional<String> classPath = Optional.empty();
+    private Optional<String> classPath;
 
     private Process process;
 
-    private ClusterNodeProcess(List<String> wrapper, Path config, URI ready) throws IOException {
+    private ClusterNodeProcess(List<String> wrapper, Path config, URI ready, Optional<String> classPath)
+            throws IOException {
+        this.classPath = classPath;
         this.wrapper = wrapper;
         this.config = config;
         this.ready = ready;
@@ -38,7 +40,13 @@ public final class ClusterNodeProcess implements AutoCloseable {
      * @param host    of its status port
      */
     public static ClusterNodeProcess start(List<String> wrapper, Path config, String host) throws IOException {
-        return new ClusterNodeProcess(wrapper, config, URI.create("http://" + host + ":8558/ready"));
+        return start(wrapper, config, host, Optional.empty());
+    }
+
+    /** @param otherBuild a class path, or empty for this JVM's */
+    static ClusterNodeProcess start(List<String> wrapper, Path config, String host, Optional<String> otherBuild)
+            throws IOException {
+        return new ClusterNodeProcess(wrapper, config, URI.create("http://" + host + ":8558/ready"), otherBuild);
     }
 
     /** Another build gets no class archive, because making one beside a running cluster takes longer than it saves. */

@@ -56,6 +56,11 @@ public final class FarBucket implements AutoCloseable {
         return server.environment("http://127.0.0.1:" + proxy.port(), prefix);
     }
 
+    /** The same as lines for a node's file. */
+    public String settings(String prefix) {
+        return server.settings("http://127.0.0.1:" + proxy.port(), prefix);
+    }
+
     /** Each request that arrives from now on waits this long. */
     public void delay(Duration perRequest) {
         proxy.delay(perRequest);

@@ -273,14 +273,14 @@ public final class MachineCluster implements AutoCloseable {
 
     /** A control node's. */
     public ApiClient api(int machine) {
-        return ApiClient.secured("https://" + machines.address(machine) + ":8443", key(), authority());
+        return ApiClient.secured("https://" + machines.address(machine) + ":8443", key(data(1)), authority());
     }
 
-    /** The first node has made it. */
-    private String key() {
+    /** Returns the API key that the first node has made in its data directory. */
+    static String key(Path data) {
         try {
             byte[] secret = Base64.getDecoder()
-                    .decode(Files.readString(data(1).resolve("secrets").resolve("api.key"))
+                    .decode(Files.readString(data.resolve("secrets").resolve("api.key"))
                             .strip());
             return "spg99_" + Base64.getUrlEncoder().withoutPadding().encodeToString(secret);
         } catch (IOException e) {

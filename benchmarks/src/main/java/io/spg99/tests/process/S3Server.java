@@ -83,12 +83,17 @@ public final class S3Server implements AutoCloseable {
 
     /** For a node's file. */
     public String settings() {
+        return settings(endpoint, "");
+    }
+
+    /** The same for a node that reaches this server at {@code address}. */
+    String settings(String address, String prefix) {
         return """
                 spg99.object-storage {
                   kind = s3
-                  s3 { endpoint = "%s", bucket = %s, access-key = %s, secret-key = "%s" }
+                  s3 { endpoint = "%s", bucket = %s, prefix = "%s", access-key = %s, secret-key = "%s" }
                 }
-                """.formatted(endpoint, BUCKET, USER, password);
+                """.formatted(address, BUCKET, prefix, USER, password);
     }
 
     /** The same as environment variables, for a node that reaches this server at {@code proxy}. */

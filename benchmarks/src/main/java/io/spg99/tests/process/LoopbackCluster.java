@@ -1,0 +1,139 @@
+package io.spg99.tests.process;
+
+import io.spg99.cluster.machine.Joining;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+
+/** Three nodes with all roles, as in the manual. Each has a loopback address of its own, so it needs no root. */
+public final class LoopbackCluster implements AutoCloseable {
+
+    public static final int NODES = 3;
+
+    private static final Duration START_LIMIT = Duration.ofMinutes(5);
+    private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
+    private static final AtomicInteger CLUSTERS = new AtomicInteger();
+
+    /** The nodes listen on the default ports, so no two clusters on a machine may have the same addresses. */
+    private final String subnet =
+            "127.%d.%d.".formatted(ProcessHandle.current().pid() % 250 + 1, CLUSTERS.incrementAndGet() % 250);
+
+    private final Path root;
+    private final List<ClusterNodeProcess> nodes = new ArrayList<>();
+
+    private LoopbackCluster(Path root) {
+        this.root = root;
+    }
+
+    /**
+     * Returns when all nodes are ready.
+     *
+     * @param settings   lines of HOCON for every node, which name its bucket
+     * @param otherBuild a class path, or empty for this JVM's
+     */
+    public static LoopbackCluster start(Path root, String settings, Optional<String> otherBuild) throws IOException {
+        LoopbackCluster cluster = new LoopbackCluster(root);
+        try {
+            for (int node = 1; node <= NODES; node++) {
+                cluster.add(node, settings, otherBuild);
+            }
+            await("the nodes", () -> cluster.nodes.stream().allMatch(ClusterNodeProcess::isReady));
+            return cluster;
+        } catch (IOException | RuntimeException e) {
+            cluster.close();
+            throw e;
+        }
+    }
+
+    private void add(int node, String settings, Optional<String> otherBuild) throws IOException {
+        // PostgreSQL's user passes through.
+        for (Path directory : List.of(root, data(node))) {
+            Files.setPosixFilePermissions(
+                    Files.createDirectories(directory), PosixFilePermissions.fromString("rwx--x--x"));
+        }
+        Path config = Files.writeString(root.resolve("db" + node + ".conf"), configuration(node) + settings);
+        if (node > 1) {
+            await("the first node's API", this::hasApi);
+            String token =
+                    api().post("/v2/nodes/tokens", "{}").body().path("token").asText();
+            Joining.run(config, token, said -> {});
+        }
+        nodes.add(ClusterNodeProcess.start(List.of(), config, address(node), otherBuild));
+    }
+
+    /** The nodes share one machine, so none is removed for being late. That changes no interval. */
+    private String configuration(int node) {
+        return """
+                spg99 {
+                  node { roles = [control, compute, gateway, safekeeper, pageserver], name = db%d, data = "%s" }
+                  address.advertise = "%s"
+                  cluster.seeds = ["%s:17355", "%s:17355", "%s:17355"]
+                  safekeeper.id = sk%d
+                }
+                pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s
+                """.formatted(node, data(node), address(node), address(1), address(2), address(3), node);
+    }
+
+    private boolean hasApi() {
+        try {
+            return Files.exists(authority()) && api().get("/v2/health").status() > 0;
+        } catch (UncheckedIOException e) {
+            return false;
+        }
+    }
+
+    private static void await(String what, BooleanSupplier ready) {
+        long end = System.nanoTime() + START_LIMIT.toNanos();
+        while (!ready.getAsBoolean()) {
+            if (System.nanoTime() > end) {
+                throw new IllegalStateException("not ready in time: " + what + " limit=" + START_LIMIT);
+            }
+            LockSupport.parkNanos(LOOK_AGAIN.toNanos());
+        }
+    }
+
+    /** @param node from 1 on */
+    public String address(int node) {
+        return subnet + node;
+    }
+
+    private Path data(int node) {
+        return root.resolve("db" + node);
+    }
+
+    private Path authority() {
+        return data(1).resolve("pki").resolve("ca.crt");
+    }
+
+    /** The first node's. */
+    public ApiClient api() {
+        return ApiClient.secured("https://" + address(1) + ":8443", MachineCluster.key(data(1)), authority());
+    }
+
+    public List<Long> nodePids() {
+        return nodes.stream().map(ClusterNodeProcess::pid).toList();
+    }
+
+    /** The processes of all PostgreSQL servers, including the spare ones. */
+    public List<Long> serverPids() {
+        List<Long> pids = new ArrayList<>();
+        for (int node = 1; node <= NODES; node++) {
+            pids.addAll(PostgresProcesses.workingBelow(data(node)));
+        }
+        return pids;
+    }
+
+    @Override
+    public void close() {
+        nodes.forEach(ClusterNodeProcess::close);
+    }
+}

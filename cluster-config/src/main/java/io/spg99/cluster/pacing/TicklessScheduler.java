@@ -87,14 +87,25 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
                 : Math.ceilDiv(now + delay, tick) * tick;
     }
 
+    @Override
+    public Cancellable scheduleWithFixedDelay(
+            FiniteDuration initialDelay, FiniteDuration delay, Runnable task, ExecutionContext executor) {
+        requirePositive(delay);
+        return super.scheduleWithFixedDelay(initialDelay, delay, task, executor);
+    }
+
+    private static void requirePositive(FiniteDuration interval) {
+        if (interval.toNanos() <= 0) {
+            throw new IllegalArgumentException("the interval of a timer must be positive: interval=" + interval);
+        }
+    }
+
     /** Pekko's timers with a fixed rate call this. */
     @Override
     @SuppressWarnings("deprecation") // Pekko deprecates calling this method, but a scheduler must implement it.
     public Cancellable schedule(
             FiniteDuration initialDelay, FiniteDuration interval, Runnable task, ExecutionContext executor) {
-        if (interval.toNanos() <= 0) {
-            throw new IllegalArgumentException("the interval of a timer must be positive: interval=" + interval);
-        }
+        requirePositive(interval);
         FixedRate repeated = new FixedRate(interval.toNanos(), task, executor);
         repeated.advance(initialDelay.toNanos());
         return repeated;

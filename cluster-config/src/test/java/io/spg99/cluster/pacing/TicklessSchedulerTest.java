@@ -123,6 +123,16 @@ class TicklessSchedulerTest {
     }
 
     @Test
+    void aPeriodicTimerWithoutAnIntervalIsRefused() {
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> scheduler.scheduleWithFixedDelay(SOON, Duration.ZERO, () -> {}, DIRECTLY));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> scheduler.scheduleAtFixedRate(SOON, Duration.ZERO, () -> {}, DIRECTLY));
+    }
+
+    @Test
     void closingRunsOnlyTheTasksThatAskForItAndRefusesNewOnes() {
         once(NEVER, "ordinary");
         scheduler.scheduleOnce(NEVER, (Scheduler.TaskRunOnClose) () -> fired.add("on close"), DIRECTLY);

@@ -286,6 +286,9 @@ EXPORT int posix_fadvise(int fd, off_t offset, off_t length, int advice)
             send_hint(entry, range.first, range.end - range.first);
             return 0; /* the kernel would read zeros ahead */
         }
+        /* Recovery gives this advice for most records, about blocks that were just fetched or written. */
+        if (backend_type != NULL && *backend_type == B_STARTUP)
+            return 0;
     }
     return LIBC(posix_fadvise)(fd, offset, length, advice);
 }

@@ -50,6 +50,11 @@ final class PgBench {
         run(List.of("--initialize", "--quiet", "--scale=" + scale), FILL_LIMIT);
     }
 
+    /** Replaces the tables and fills them with COPY. It makes no indexes. */
+    void load(int scale) throws IOException {
+        run(List.of("--initialize", "--init-steps=dtg", "--quiet", "--scale=" + scale), FILL_LIMIT);
+    }
+
     /** @param steps as for {@code --init-steps} */
     void initialize(String steps) throws IOException {
         run(List.of("--initialize", "--init-steps=" + steps), FILL_LIMIT);

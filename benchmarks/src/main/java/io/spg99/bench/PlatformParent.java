@@ -29,11 +29,15 @@ final class PlatformParent implements Parent {
     private final AtomicInteger branches = new AtomicInteger();
 
     PlatformParent(DevProcess dev, int accounts) {
+        this(dev, "accounts_" + accounts, accounts);
+    }
+
+    PlatformParent(DevProcess dev, String name, int accounts) {
         this.dev = dev;
         this.api = dev.api();
         this.tenant = dev.get("tenant");
         this.list = "/v2/tenants/" + tenant + "/dbs";
-        this.name = "accounts_" + accounts;
+        this.name = name;
         this.accounts = accounts;
     }
 
@@ -64,6 +68,12 @@ final class PlatformParent implements Parent {
     /** @param settings a JSON object */
     void change(String settings) {
         accepted(api.call("PATCH", list + "/" + name, settings));
+    }
+
+    /** Creates the database with this profile, and leaves it empty. */
+    void create(String profile) {
+        accepted(api.post(
+                list, "{\"name\": \"%s\", \"size\": \"%s\", \"idle_timeout\": \"never\"}".formatted(name, profile)));
     }
 
     @Override

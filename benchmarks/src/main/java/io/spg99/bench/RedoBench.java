@@ -15,16 +15,41 @@ import picocli.CommandLine.Option;
 
 /**
  * What the Pageserver costs a busy writer: pgbench's TPC-B through the Gateway on two platforms on one disk, one with snapshots and one
- * that makes none, interleaved; and how far the Pageserver lags behind the WAL.
+ * that makes none, interleaved; and how far the Pageserver lags behind the WAL. The row {@code heavy} is {@link HeavyWork}.
  */
 @Command(
         name = "redo",
         footer = "spg99 bench redo --rounds 1",
-        description = "Throughput of a writer with and without the Pageserver, and how far that lags.",
+        description =
+                "Throughput of a writer with and without the Pageserver, how far that lags, and heavy work beside a stock server.",
         mixinStandardHelpOptions = true)
 final class RedoBench extends Benchmark {
 
     private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(10);
+
+    private enum Row {
+        LAG,
+        HEAVY
+    }
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            defaultValue = "lag,heavy",
+            description = "What to measure: lag, heavy (default: ${DEFAULT-VALUE}).")
+    private List<Row> rows = List.of();
+
+    @Option(
+            names = "--load-scale",
+            defaultValue = "50",
+            description = "pgbench's scale for the row heavy (default: ${DEFAULT-VALUE}).")
+    private int loadScale;
+
+    @Option(
+            names = "--keys",
+            defaultValue = "2000000",
+            description = "Random keys for the row heavy (default: ${DEFAULT-VALUE}).")
+    private int keys;
 
     @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
@@ -40,6 +65,16 @@ final class RedoBench extends Benchmark {
 
     @Override
     void measure(Path directory) throws Exception {
+        if (rows.contains(Row.LAG)) {
+            measureLag(directory);
+        }
+        if (rows.contains(Row.HEAVY)) {
+            System.out.println("starting a platform and a stock server in " + directory);
+            HeavyWork.measure(directory, rounds, loadScale, keys);
+        }
+    }
+
+    private void measureLag(Path directory) throws Exception {
         System.out.println("starting two platforms, with and without a Pageserver, in " + directory);
         try (DevProcess with = DevProcess.start(directory.resolve("with"));
                 DevProcess without =

@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -25,13 +26,14 @@ import picocli.CommandLine.Option;
 
 /**
  * How much object storage holds of a database after many random updates, beside what the same blocks take when they are
- * compressed once, as layers are.
+ * compressed once, as layers are. The row {@code uploads} is {@link UploadWork}, beside a platform that makes a snapshot
+ * after a fixed amount of WAL.
  */
 @Command(
         name = "storage",
         footer = "spg99 bench storage --megabytes 100",
         description = "Size of what object storage holds of a database after random"
-                + " updates, beside its live data compressed.",
+                + " updates, beside its live data compressed, and what such updates upload.",
         mixinStandardHelpOptions = true)
 final class StorageBench extends Benchmark {
 
@@ -47,6 +49,30 @@ final class StorageBench extends Benchmark {
     /** Of the table: seven rows of 140 bytes to a kilobyte. */
     private static final int ROWS_PER_MEGABYTE = 7 * 1024;
 
+    private enum Row {
+        SIZE,
+        UPLOADS
+    }
+
+    @Option(
+            names = "--rows",
+            split = ",",
+            defaultValue = "size,uploads",
+            description = "What to measure: size, uploads (default: ${DEFAULT-VALUE}).")
+    private List<Row> measured = List.of();
+
+    @Option(
+            names = "--rate",
+            defaultValue = "5000",
+            description = "Updates a second for the row uploads (default: ${DEFAULT-VALUE}).")
+    private int rate;
+
+    @Option(
+            names = "--seconds",
+            defaultValue = "150",
+            description = "Length of those updates on each platform (default: ${DEFAULT-VALUE}).")
+    private int seconds;
+
     @Option(names = "--megabytes", defaultValue = "500", description = "Size of the table (default: ${DEFAULT-VALUE}).")
     private int megabytes;
 
@@ -61,6 +87,33 @@ final class StorageBench extends Benchmark {
 
     @Override
     void measure(Path directory) throws Exception {
+        if (measured.contains(Row.SIZE)) {
+            measureSize(directory);
+        }
+        if (measured.contains(Row.UPLOADS)) {
+            UploadWork.Result fixed = uploads("fixed", directory, Map.of("SPG99_MAX_WAL_FOR_SNAPSHOT", "0"));
+            UploadWork.Result byCost = uploads("by-cost", directory, Map.of());
+            System.out.printf(
+                    "%d MB, %d updates a second: %.1f bytes uploaded for each byte of WAL, and %.1f with a fixed gap."
+                            + " A branch takes %.2f times as long, and a crash %.2f times%n",
+                    megabytes,
+                    rate,
+                    byCost.ratio(),
+                    fixed.ratio(),
+                    (double) byCost.branch().toNanos() / fixed.branch().toNanos(),
+                    (double) byCost.crash().toNanos() / fixed.crash().toNanos());
+        }
+    }
+
+    private UploadWork.Result uploads(String name, Path directory, Map<String, String> environment) throws Exception {
+        System.out.println("starting the platform " + name + " in " + directory);
+        try (DevProcess dev = DevProcess.start(directory.resolve(name), environment, "--idle-timeout", "never")) {
+            return new UploadWork(name, dev, megabytes)
+                    .measure(rate, Duration.ofSeconds(seconds), directory.resolve(name + ".sql"));
+        }
+    }
+
+    private void measureSize(Path directory) throws Exception {
         System.out.println("starting the platform in " + directory);
         Map<String, String> environment = Map.of("SPG99_SNAPSHOT_RETENTION", RETENTION.toSeconds() + "s");
         try (DevProcess dev = DevProcess.start(directory.resolve("dev"), environment, "--idle-timeout", "never")) {

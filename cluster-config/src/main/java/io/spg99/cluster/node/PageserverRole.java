@@ -54,6 +54,7 @@ final class PageserverRole {
         Config config = node.config();
         PageserverSettings settings = PageserverSettings.defaults()
                 .withWalForSnapshot(config.getBytes("spg99.pageserver.wal-for-snapshot"))
+                .withMaxWalForSnapshot(maxWalForSnapshot(config))
                 .withRedoDeadline(config.getDuration("spg99.pageserver.redo-deadline"))
                 .withRetention(config.getDuration("spg99.pageserver.retention"))
                 .withConfinement(Confinement.of(config));
@@ -132,6 +133,13 @@ final class PageserverRole {
                         new BucketTimelines(objects, system, storage.images(), deletion),
                         node.resources().blocking()),
                 "bucket-timelines");
+    }
+
+    /** A snapshot must not wait for so much WAL that the Safekeepers reach their limit and commits wait. */
+    private static long maxWalForSnapshot(Config config) {
+        return Math.min(
+                config.getBytes("spg99.pageserver.max-wal-for-snapshot"),
+                config.getBytes("spg99.safekeeper.max-wal") / 4);
     }
 
     private static PageCache startPageService(NodeContext node, NodeResources.Storage storage) throws IOException {

@@ -14,6 +14,7 @@ import java.time.Duration;
  * @param bootLimit        what is due waits this long for a generation that starts
  * @param retryAfter       before a timeline's work that failed is tried again
  * @param retention        how long snapshots that are not the newest, and layers that none refers to, are kept
+ * @param maxWalForSnapshot the most bytes of WAL for which a costly snapshot waits, see {@link SnapshotSpacing}
  */
 public record PageserverSettings(
         int workers,
@@ -26,7 +27,36 @@ public record PageserverSettings(
         Duration bootLimit,
         Duration retryAfter,
         Duration retention,
-        Confinement confinement) {
+        Confinement confinement,
+        long maxWalForSnapshot) {
+
+    /** With snapshots whose cost does not count. */
+    public PageserverSettings(
+            int workers,
+            int sharedBuffersMb,
+            Duration redoDeadline,
+            long cacheLimit,
+            long walForSnapshot,
+            Duration mostAge,
+            Duration delay,
+            Duration bootLimit,
+            Duration retryAfter,
+            Duration retention,
+            Confinement confinement) {
+        this(
+                workers,
+                sharedBuffersMb,
+                redoDeadline,
+                cacheLimit,
+                walForSnapshot,
+                mostAge,
+                delay,
+                bootLimit,
+                retryAfter,
+                retention,
+                confinement,
+                0);
+    }
 
     /** With the default confinement. */
     public PageserverSettings(
@@ -66,7 +96,8 @@ public record PageserverSettings(
                 bootLimit,
                 retryAfter,
                 retention,
-                chosen);
+                chosen,
+                maxWalForSnapshot);
     }
 
     public PageserverSettings withWalForSnapshot(long bytes) {
@@ -81,7 +112,28 @@ public record PageserverSettings(
                 bootLimit,
                 retryAfter,
                 retention,
-                confinement);
+                confinement,
+                maxWalForSnapshot);
+    }
+
+    public PageserverSettings withMaxWalForSnapshot(long bytes) {
+        return new PageserverSettings(
+                workers,
+                sharedBuffersMb,
+                redoDeadline,
+                cacheLimit,
+                walForSnapshot,
+                mostAge,
+                delay,
+                bootLimit,
+                retryAfter,
+                retention,
+                confinement,
+                bytes);
+    }
+
+    SnapshotSpacing spacing() {
+        return new SnapshotSpacing(walForSnapshot, maxWalForSnapshot);
     }
 
     public PageserverSettings withRetention(Duration time) {
@@ -96,7 +148,8 @@ public record PageserverSettings(
                 bootLimit,
                 retryAfter,
                 time,
-                confinement);
+                confinement,
+                maxWalForSnapshot);
     }
 
     public PageserverSettings withRedoDeadline(Duration time) {
@@ -111,7 +164,8 @@ public record PageserverSettings(
                 bootLimit,
                 retryAfter,
                 retention,
-                confinement);
+                confinement,
+                maxWalForSnapshot);
     }
 
     public static PageserverSettings defaults() {

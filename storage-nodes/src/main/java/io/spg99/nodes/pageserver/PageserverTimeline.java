@@ -37,12 +37,15 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * due       the time has come                     a worker makes the snapshot                     -> working
  * working   Advance                               is remembered
  *           done                                  tells who asked; looks at what was remembered   -> resting
+ *           postponed for its cost                waits for more WAL, or for the snapshot's age -> due
  *           failed                                tries again after a while                       -> due
  *           Forget                                interrupts the worker; answers when it has ended
  * </pre>
  *
- * Beside that, in any state: when the retention time has passed since a snapshot was made, a worker deletes what no snapshot needs any
- * more, whether or not the database still runs; and again as long as there is more. If the database sleeps by then, the parent stops this actor.
+ * {@link SnapshotSpacing} says how much WAL is enough.
+ *
+ * <p>In any state, a worker deletes what no snapshot needs once the retention time has passed since a snapshot was made,
+ * and again as long as there is more. If the database sleeps by then, the parent stops this actor.
  */
 final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Message> {
 
@@ -87,6 +90,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     /** Up to where snapshots were made or tried in vain for want of a checkpoint; zero before the first. */
     private Lsn triedUpTo = Lsn.ZERO;
+
+    /** The bytes of WAL after {@link #triedUpTo} that make a snapshot due. */
+    private long gap;
+
+    /** Something other than the amount of WAL has made the next snapshot due, so its cost does not count. */
+    private boolean required;
 
     /** The newest snapshot known of. */
     private Optional<PageserverReply.Snapshot> snapshot = Optional.empty();
@@ -137,6 +146,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         this.workers = workers;
         this.clock = clock;
         this.since = clock.instant();
+        this.gap = settings.walForSnapshot();
     }
 
     @Override
@@ -200,13 +210,17 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
      * @param anew even if it was set already: a start has begun, or is over
      */
     private void plan(boolean anew) {
-        if (working.isPresent() || latest.isEmpty() || !latest.get().end().isAfter(triedUpTo)) {
+        if (latest.isEmpty() || !latest.get().end().isAfter(triedUpTo)) {
             return;
         }
         PageserverCommand.Advance next = latest.get();
-        boolean enough = next.end().minus(triedUpTo) >= settings.walForSnapshot() && !triedUpTo.equals(Lsn.ZERO);
+        required |= next.over() || awaited || anew;
+        if (working.isPresent()) {
+            return;
+        }
+        boolean enough = next.end().minus(triedUpTo) >= gap && !triedUpTo.equals(Lsn.ZERO);
         Instant now = clock.instant();
-        boolean soon = next.over() || enough || awaited || anew;
+        boolean soon = required || enough;
         schedule(
                 next.booting()
                         ? now.plus(settings.bootLimit())
@@ -229,7 +243,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             return this;
         }
         PageserverCommand.Advance next = latest.get();
-        RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources());
+        boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
+        RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait);
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> maker.advance(job));
         working = Optional.of(run);
         workers.execute(run);
@@ -300,8 +315,16 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private Behavior<Message> onDone(Done done) {
         working = Optional.empty();
-        triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
-        since = clock.instant();
+        SnapshotSpacing spacing = settings.spacing();
+        Optional<SnapshotCost> cost = done.result().cost();
+        if (done.result().postponed()) {
+            gap = done.triedUpTo().minus(triedUpTo) + spacing.shortfall(cost.orElseThrow());
+        } else {
+            gap = cost.map(spacing::gap).orElse(spacing.least());
+            triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
+            since = clock.instant();
+            required = false;
+        }
         if (forgetting.isPresent()) {
             return forget();
         }

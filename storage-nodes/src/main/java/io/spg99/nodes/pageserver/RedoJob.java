@@ -13,10 +13,17 @@ import java.util.List;
  * @param history lineage up to {@code end}
  * @param end     two Safekeepers have the WAL up to here
  * @param sources Safekeepers that serve it
+ * @param mayWait only the amount of WAL has made the snapshot due, so a costly one may wait for more
  */
-public record RedoJob(TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources) {
+public record RedoJob(
+        TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources, boolean mayWait) {
 
     public RedoJob {
         sources = List.copyOf(sources);
+    }
+
+    /** A job that makes its snapshot at any cost. */
+    public RedoJob(TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources) {
+        this(base, image, history, end, sources, false);
     }
 }

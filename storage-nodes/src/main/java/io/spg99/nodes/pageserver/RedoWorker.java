@@ -6,9 +6,12 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.readthrough.WalBlocks;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -33,6 +36,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -182,7 +186,9 @@ public final class RedoWorker implements SnapshotMaker {
             return new Result(
                     advanced.newest(),
                     storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added),
-                    advanced.newest().map(store::objectsOf).map(store::liveBytes));
+                    advanced.newest().map(store::objectsOf).map(store::liveBytes),
+                    advanced.cost(),
+                    advanced.postponed());
         } catch (IOException | RuntimeException e) {
             // It is not known what the run has stored.
             storedBytes.forget(timeline);
@@ -194,9 +200,15 @@ public final class RedoWorker implements SnapshotMaker {
         return snapshot.map(Manifest::end).orElse(job.base().end());
     }
 
-    private record Advanced(Optional<Manifest> newest, long archivedBytes) {}
+    private record Advanced(
+            Optional<Manifest> newest, long archivedBytes, Optional<SnapshotCost> cost, boolean postponed) {
 
-    /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint. */
+        Advanced(Optional<Manifest> newest, long archivedBytes) {
+            this(newest, archivedBytes, Optional.empty(), false);
+        }
+    }
+
+    /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint and the snapshot need not wait. */
     private Advanced advance(RedoJob job, SnapshotStore store, Optional<Manifest> newest) throws IOException {
         Path image = images.files(job.image());
         if (newest.isEmpty()) {
@@ -214,20 +226,33 @@ public final class RedoWorker implements SnapshotMaker {
             if (!commits.walker().checkpointEnd().isAfter(before.end())) {
                 return new Advanced(newest, archived);
             }
-            Manifest made = redo(job, store, new SnapshotReader(store, before, image), image, commits, fetched);
-            return new Advanced(Optional.of(made), archived);
+            Lsn end = commits.walker().checkpointEnd();
+            Optional<Map<RelationFile, BitSet>> blocks =
+                    job.mayWait() ? Optional.of(changedBlocks(job, before, fetched, end)) : Optional.empty();
+            Optional<SnapshotCost> estimate = blocks.map(
+                    changed -> SnapshotCost.estimate(end.minus(before.end()), changed.values(), before.layers()));
+            if (estimate.isPresent() && settings.spacing().shortfall(estimate.get()) > 0) {
+                return new Advanced(newest, archived, estimate, true);
+            }
+            SnapshotReader reader = new SnapshotReader(store, before, image);
+            Manifest made;
+            try (Replay replay = new Replay(replayer, reader, image)) {
+                replay.layFiles(job.base());
+                blocks.ifPresent(replay::readAhead);
+                made = redo(job, store, reader, replay, commits, fetched);
+            }
+            return new Advanced(
+                    Optional.of(made), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
         } finally {
             FileTree.delete(fetched);
         }
     }
 
-    private Manifest redo(
-            RedoJob job, SnapshotStore store, SnapshotReader reader, Path image, CommitCollector commits, Path fetched)
+    private static Map<RelationFile, BitSet> changedBlocks(RedoJob job, Manifest before, Path fetched, Lsn end)
             throws IOException {
-        try (Replay replay = new Replay(replayer, reader, image)) {
-            replay.layFiles(job.base());
-            return redo(job, store, reader, replay, commits, fetched);
-        }
+        PgWalDirectory wal = new PgWalDirectory(
+                fetched, before.systemIdentifier(), before.segmentSize(), job.history(), before.walStart(), end);
+        return WalBlocks.read(wal, before.redo());
     }
 
     private Manifest redo(

@@ -8,6 +8,7 @@ import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
@@ -22,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -48,6 +50,8 @@ final class Replay implements AutoCloseable {
 
     /** The generation that wrote the last WAL to be replayed. */
     private int generation;
+
+    private boolean readsAhead;
 
     /**
      * @param reader its manifest's timeline names the directories, and gets the new layers
@@ -98,6 +102,17 @@ final class Replay implements AutoCloseable {
         return Objects.requireNonNull(files);
     }
 
+    /** Starts to fetch the blocks that the WAL changes, for a caller that knows them. {@link #takeWal} then does not. */
+    void readAhead(Map<RelationFile, BitSet> blocks) {
+        readsAhead = true;
+        files().through()
+                .ifPresent(agent -> RecoveryReadAhead.start(reader, agent, blocks, mostAhead(), shared.readers()));
+    }
+
+    private long mostAhead() {
+        return shared.settings().cacheLimit() / 2;
+    }
+
     /**
      * Moves WAL into place, and starts to fetch the blocks that it changes. Recovery finds no record after {@code end}.
      *
@@ -115,9 +130,10 @@ final class Replay implements AutoCloseable {
         wal.prepare();
         wal.writeHistory();
         shared.user().ownTree(pgWal);
-        long most = shared.settings().cacheLimit() / 2;
         files().through()
-                .ifPresent(agent -> RecoveryReadAhead.start(reader, agent, wal, before.redo(), most, shared.readers()));
+                .filter(agent -> !readsAhead)
+                .ifPresent(agent ->
+                        RecoveryReadAhead.start(reader, agent, wal, before.redo(), mostAhead(), shared.readers()));
         return wal;
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.pageserver.PageserverCommand;
@@ -70,13 +71,23 @@ class PageserverTest {
         final AtomicInteger collectionFailures = new AtomicInteger();
         final AtomicInteger left = new AtomicInteger();
         volatile boolean blocked;
+
+        /** What a job that may wait costs. */
+        volatile Optional<SnapshotCost> cost = Optional.empty();
+
+        volatile boolean postpones;
         volatile long storedBytes = 1000;
         volatile Optional<Lsn> newest = Optional.empty();
         final CountDownLatch interrupted = new CountDownLatch(1);
 
         @Override
         public Result advance(RedoJob job) throws IOException {
+            Optional<SnapshotCost> costs = cost.filter(known -> job.mayWait());
+            boolean postponed = costs.isPresent() && postpones;
             jobs.add(job);
+            if (postponed) {
+                return new Result(Optional.empty(), storedBytes, Optional.empty(), costs, true);
+            }
             if (failures.getAndUpdate(left -> Math.max(left - 1, 0)) > 0) {
                 throw new IOException("no source has the WAL");
             }
@@ -103,7 +114,7 @@ class PageserverTest {
                     List.of(),
                     List.of(),
                     List.of());
-            return new Result(Optional.of(made), storedBytes);
+            return new Result(Optional.of(made), storedBytes, Optional.empty(), costs, false);
         }
 
         @Override
@@ -199,6 +210,62 @@ class PageserverTest {
         maker.none();
         advance(0x1401000, false);
         assertEquals(new Lsn(0x1401000), maker.next().end());
+        expectSnapshot(0x1401000);
+    }
+
+    /** Returns a Pageserver with a snapshot at 0x1001000, whose next one costs as much as 16 MB of WAL pay for. */
+    private ActorRef<PageserverCommand> withCostlyWork(Duration age) throws InterruptedException {
+        Duration delay = Duration.ofMillis(1);
+        PageserverSettings settings =
+                new PageserverSettings(1, 16, PATIENCE, 1, 4 << 20, age, delay, PATIENCE, delay, Duration.ofDays(1));
+        ActorRef<PageserverCommand> told =
+                KIT.spawn(Pageserver.create(settings.withMaxWalForSnapshot(64 << 20), maker, Clock.systemUTC()));
+        advance(told, 0x1001000, true, false);
+        assertFalse(maker.next().mayWait());
+        expectSnapshot(0x1001000);
+        maker.cost = Optional.of(new SnapshotCost(4 << 20, 64 << 20, 100 << 20));
+        maker.postpones = true;
+        return told;
+    }
+
+    @Test
+    void givenCostlySnapshots_whenWalArrives_thenEachWaitsForTheWalThatPaysForIt() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofDays(1));
+        advance(told, 0x1401000, false, false);
+        assertTrue(maker.next().mayWait());
+        advance(told, 0x2000000, false, false);
+        maker.none();
+        maker.postpones = false;
+        advance(told, 0x2001000, false, false);
+        maker.next();
+        expectSnapshot(0x2001000);
+
+        advance(told, 0x3000000, false, false);
+        maker.none();
+        advance(told, 0x3001000, false, false);
+        expectSnapshot(0x3001000);
+    }
+
+    @Test
+    void givenAPostponedSnapshot_whenCommitsWaitOrTheGenerationEnds_thenItIsMadeAtOnce() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofDays(1));
+        advance(told, 0x1401000, false, false);
+        assertTrue(maker.next().mayWait());
+        advance(told, 0x1401000, false, false);
+        assertFalse(maker.next().mayWait());
+        expectSnapshot(0x1001000);
+        expectSnapshot(0x1401000);
+
+        advance(told, 0x1801000, false, false);
+        assertTrue(maker.next().mayWait());
+        advance(told, 0x1802000, true, false);
+        expectSnapshot(0x1802000);
+    }
+
+    @Test
+    void givenAPostponedSnapshot_whenItsWalIsOld_thenItIsMadeWithoutMoreWal() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofMillis(300));
+        advance(told, 0x1401000, false, false);
         expectSnapshot(0x1401000);
     }
 

@@ -24,6 +24,7 @@ import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
@@ -107,6 +108,44 @@ class RedoWorkerTest {
             Workload.check(connection);
         }
         timeline.kill();
+    }
+
+    @Test
+    void givenScatteredUpdates_whenTheirSnapshotMayWait_thenItIsMadeOnlyAfterEnoughWal() throws Exception {
+        RedoWorker worker = timelines.redoWorker(
+                timelines.binaries,
+                PageserverSettings.defaults().withWalForSnapshot(16 << 10).withMaxWalForSnapshot(64 << 20));
+        TestTimelines.Timeline timeline = timelines.timeline();
+        timeline.start();
+        try (Connection connection = timeline.connect()) {
+            Workload.run(
+                    connection,
+                    "CREATE TABLE t WITH (fillfactor = 90, autovacuum_enabled = off) AS SELECT i, 0 AS n,"
+                            + " sha512(i::text::bytea) AS v FROM generate_series(1, 30000) i");
+            Manifest first = timeline.publish(worker, connection);
+
+            SnapshotMaker.Result early = advanceIfCheap(worker, timeline, connection, "i % 60 = 0");
+            assertTrue(early.postponed(), "cost=" + early.cost());
+            assertEquals(first.end(), early.newest().orElseThrow().end());
+
+            SnapshotMaker.Result late = advanceIfCheap(worker, timeline, connection, "i % 3 = 0");
+            assertFalse(late.postponed(), "cost=" + late.cost());
+            assertTrue(late.newest().orElseThrow().end().isAfter(first.end()));
+            SnapshotCost cost = late.cost().orElseThrow();
+            assertTrue(cost.uploaded() > 1 << 20 && cost.uploaded() < 4 * cost.wal(), "cost=" + cost);
+        }
+        timeline.kill();
+    }
+
+    private static SnapshotMaker.Result advanceIfCheap(
+            RedoWorker worker, TestTimelines.Timeline timeline, Connection connection, String rows) throws Exception {
+        Workload.run(connection, "UPDATE t SET n = n + 1 WHERE " + rows, "CHECKPOINT");
+        Lsn end = Lsn.parse(Workload.ask(connection, "SELECT pg_current_wal_flush_lsn()"));
+        Awaitility.await("the quorum position")
+                .atMost(TestTimelines.PATIENCE)
+                .until(() -> !timeline.quorumPosition().isBefore(end));
+        RedoJob job = timeline.running(end);
+        return worker.advance(new RedoJob(job.base(), job.image(), job.history(), end, job.sources(), true));
     }
 
     @Test

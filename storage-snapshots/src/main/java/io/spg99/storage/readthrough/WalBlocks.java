@@ -74,8 +74,8 @@ public final class WalBlocks {
     private WalBlocks() {}
 
     /**
-     * Reads records from {@code from}, where one begins, up to the directory's end, or to the first that is none. Takes the memory of a
-     * segment, and a bit for each block of the files that are named.
+     * Reads records from {@code from}, where one begins, up to the directory's end, or to the first that is none. Takes the memory of three
+     * segments, and a bit for each block of the files that are named.
      *
      * @return block numbers within each file
      */
@@ -84,12 +84,13 @@ public final class WalBlocks {
         int segmentSize = wal.segmentSize();
         // What is read and not used up yet: it begins with a record.
         ByteBuffer records = ByteBuffer.allocate(2 * segmentSize).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer pages = ByteBuffer.allocate(segmentSize);
         Lsn at = from;
         boolean more = true;
         while (more && at.isBefore(wal.end())) {
             Lsn segment = at.segmentStart(segmentSize);
             Lsn end = Lsn.min(segment.plus(segmentSize), wal.end());
-            readSegment(wal, segment, at, end, records);
+            readSegment(wal, segment, at, end, pages, records);
             records.flip();
             more = blocks.takeAll(records);
             records.compact();
@@ -104,13 +105,13 @@ public final class WalBlocks {
         return read;
     }
 
-    /** Appends the content of pages from {@code at} to {@code end}, without their headers. */
-    private static void readSegment(PgWalDirectory wal, Lsn segment, Lsn at, Lsn end, ByteBuffer into)
+    /** Appends the content of pages from {@code at} to {@code end}, without their headers. It reads them into {@code bytes}. */
+    private static void readSegment(PgWalDirectory wal, Lsn segment, Lsn at, Lsn end, ByteBuffer bytes, ByteBuffer into)
             throws IOException {
         long number = segment.segment(wal.segmentSize());
         int generation = wal.history().generationOfSegment(number, wal.segmentSize());
         Path file = wal.directory().resolve(WalFiles.segmentName(generation, number, wal.segmentSize()));
-        ByteBuffer bytes = ByteBuffer.allocate((int) end.minus(segment));
+        bytes.clear().limit((int) end.minus(segment));
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             while (bytes.hasRemaining() && channel.read(bytes, bytes.position()) >= 0) {}
         }
@@ -122,7 +123,7 @@ public final class WalBlocks {
             int begin = position - inPage + Math.max(inPage, header);
             int pageEnd = Math.min(position - inPage + WalFiles.PAGE, length);
             if (begin < pageEnd) {
-                into.put(bytes.array(), begin, pageEnd - begin);
+                into.put(bytes.slice(begin, pageEnd - begin));
             }
             position = position - inPage + WalFiles.PAGE;
         }

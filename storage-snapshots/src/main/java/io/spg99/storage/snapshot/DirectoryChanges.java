@@ -74,7 +74,7 @@ record DirectoryChanges(Path root, List<String> directories, List<FileChange> fi
             FileChange file = Objects.requireNonNull(files.get(part.file().path()));
             try (FileChannel channel = FileChannel.open(root.resolve(part.file().path()), StandardOpenOption.READ)) {
                 for (int i = 0; i < part.count(); i++) {
-                    read(channel, part.first() + i, file.size(), block);
+                    read(channel, part.first() + i, 1, file.size(), block);
                     int from = offset + i * Blocks.SIZE;
                     if (!Arrays.equals(block, 0, Blocks.SIZE, old, from, from + Blocks.SIZE)) {
                         file.written().set(part.first() + i);
@@ -84,16 +84,16 @@ record DirectoryChanges(Path root, List<String> directories, List<FileChange> fi
         });
     }
 
-    /** Reads one block of a file of {@code size} bytes. It fills the last block with zeros. */
-    static void read(FileChannel channel, int block, long size, byte[] into) throws IOException {
+    /** Reads blocks of a file of {@code size} bytes. It fills the last block with zeros. */
+    static void read(FileChannel channel, int block, int count, long size, byte[] into) throws IOException {
         long at = (long) block * Blocks.SIZE;
-        int length = (int) Math.min(Blocks.SIZE, size - at);
+        int length = (int) Math.min((long) count * Blocks.SIZE, size - at);
         ByteBuffer buffer = ByteBuffer.wrap(into, 0, length);
         while (buffer.hasRemaining()) {
             if (channel.read(buffer, at + buffer.position()) < 0) {
                 throw new IOException("file became shorter while it was read");
             }
         }
-        Arrays.fill(into, length, Blocks.SIZE, (byte) 0);
+        Arrays.fill(into, length, count * Blocks.SIZE, (byte) 0);
     }
 }

@@ -14,6 +14,9 @@ final class FileRewrite {
 
     private static final byte[] ZEROS = new byte[Blocks.SIZE];
 
+    /** One read of the file takes up to this many written blocks. */
+    private static final int BLOCKS_AT_ONCE = 16;
+
     private final FileRuns old;
     private final Compaction compaction;
     private final NewLayers layers;
@@ -32,21 +35,27 @@ final class FileRewrite {
         if (!written.isEmpty()) {
             try (FileChannel channel =
                     FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
-                byte[] block = new byte[Blocks.SIZE];
+                byte[] bytes = new byte[Math.min(BLOCKS_AT_ONCE, file.blocks()) * Blocks.SIZE];
                 for (int at = written.nextSetBit(0); at >= 0; at = written.nextSetBit(next)) {
                     carryOver(next, at);
-                    DirectoryChanges.read(channel, at, file.size(), block);
-                    if (Arrays.equals(block, ZEROS)) {
-                        runs.add(1, SnapshotFile.ZEROS, 0);
-                    } else {
-                        layers.add(block, runs);
-                    }
-                    next = at + 1;
+                    next = Math.min(written.nextClearBit(at), at + BLOCKS_AT_ONCE);
+                    DirectoryChanges.read(channel, at, next - at, file.size(), bytes);
+                    add(bytes, next - at);
                 }
             }
         }
         carryOver(next, file.blocks());
         return runs.finish();
+    }
+
+    private void add(byte[] bytes, int count) throws IOException {
+        for (int from = 0; from < count * Blocks.SIZE; from += Blocks.SIZE) {
+            if (Arrays.equals(bytes, from, from + Blocks.SIZE, ZEROS, 0, Blocks.SIZE)) {
+                runs.add(1, SnapshotFile.ZEROS, 0);
+            } else {
+                layers.add(bytes, from, runs);
+            }
+        }
     }
 
     /** Appends unchanged blocks. They stay where they are, unless compaction copies them. */

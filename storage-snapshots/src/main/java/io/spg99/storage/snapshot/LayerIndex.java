@@ -1,6 +1,6 @@
 package io.spg99.storage.snapshot;
 
-import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdDecompressCtx;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.ByteBuffer;
@@ -94,13 +94,21 @@ final class LayerIndex implements IndexCache.Entry {
      * @param start  the offset of {@code stored} in the layer
      */
     void decompress(int group, byte[] stored, long start, byte[] into) throws CorruptSnapshotException {
+        try (ZstdDecompressCtx context = new ZstdDecompressCtx()) {
+            decompress(context, group, stored, start, into, 0);
+        }
+    }
+
+    /** Does the same with a context that the caller reuses, and writes from byte {@code at} of {@code into} on. */
+    void decompress(ZstdDecompressCtx context, int group, byte[] stored, long start, byte[] into, int at)
+            throws CorruptSnapshotException {
         int offset = (int) (offsets[group] - start);
         int length = (int) (offsets[group + 1] - offsets[group]);
         if (LayerFormat.crc(stored, offset, length) != checksums[group]) {
             throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
         }
         int expected = LayerFormat.blocksIn(group, blocks) * Blocks.SIZE;
-        long size = Zstd.decompressByteArray(into, 0, expected, stored, offset, length);
+        long size = context.decompressByteArray(into, at, expected, stored, offset, length);
         if (size != expected) {
             throw new CorruptSnapshotException(
                     key, "group=" + group + " expectedBytes=" + expected + " actual=" + size);

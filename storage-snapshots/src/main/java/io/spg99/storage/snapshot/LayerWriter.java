@@ -1,6 +1,8 @@
 package io.spg99.storage.snapshot;
 
-import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
+import com.github.luben.zstd.ZstdException;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.TimelineId;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -8,6 +10,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
 
 /** Writes one layer to a stream, block by block. For one thread. */
 final class LayerWriter implements Closeable {
@@ -15,10 +20,12 @@ final class LayerWriter implements Closeable {
     /** Blocks are compressed while a redo worker's result is waited for: fast rather than small. */
     static final int LEVEL = 1;
 
+    /** One thread compresses this many groups at a time, which share the cost of a new zstd context. */
+    private static final int GROUPS_OF_A_PART = 16;
+
     private final OutputStream out;
     private final byte[] header;
     private final byte[] group = new byte[LayerFormat.GROUP * Blocks.SIZE];
-    private final byte[] compressed = new byte[LayerFormat.LONGEST_GROUP];
     private final ByteArrayOutputStream index = new ByteArrayOutputStream();
     private int blocks;
     private long written;
@@ -32,16 +39,43 @@ final class LayerWriter implements Closeable {
 
     /** @return the block's number in this layer */
     int add(byte[] from, int offset) throws IOException {
-        if (blocks == LayerFormat.MOST_BLOCKS) {
-            throw new IOException("layer is full: blocks=" + blocks);
-        }
+        requireRoom(1);
         int at = blocks % LayerFormat.GROUP;
         System.arraycopy(from, offset, group, at * Blocks.SIZE, Blocks.SIZE);
         blocks++;
         if (at == LayerFormat.GROUP - 1) {
-            writeGroup(LayerFormat.GROUP);
+            write(new Part(group, 0, LayerFormat.GROUP).compress());
         }
         return blocks - 1;
+    }
+
+    /** Adds consecutive blocks with the same result as {@link #add}, but compresses on up to {@code threads} threads. */
+    void addAll(byte[] from, int offset, int count, int threads) throws IOException {
+        requireRoom(count);
+        int end = offset + count * Blocks.SIZE;
+        int at = offset;
+        for (; at < end && blocks % LayerFormat.GROUP != 0; at += Blocks.SIZE) {
+            add(from, at);
+        }
+        List<Part> parts = new ArrayList<>();
+        while (end - at >= group.length) {
+            int whole = Math.min(GROUPS_OF_A_PART, (end - at) / group.length) * LayerFormat.GROUP;
+            parts.add(new Part(from, at, whole));
+            blocks += whole;
+            at += whole * Blocks.SIZE;
+        }
+        for (List<byte[]> frames : Parallel.map(parts, threads, Part::compress)) {
+            write(frames);
+        }
+        for (; at < end; at += Blocks.SIZE) {
+            add(from, at);
+        }
+    }
+
+    private void requireRoom(int count) throws IOException {
+        if (count > LayerFormat.MOST_BLOCKS - blocks) {
+            throw new IOException("layer is full: blocks=" + blocks);
+        }
     }
 
     int blocks() {
@@ -52,7 +86,7 @@ final class LayerWriter implements Closeable {
     void finish() throws IOException {
         int rest = blocks % LayerFormat.GROUP;
         if (rest > 0) {
-            writeGroup(rest);
+            write(new Part(group, 0, rest).compress());
         }
         byte[] entries = index.toByteArray();
         out.write(entries);
@@ -65,16 +99,36 @@ final class LayerWriter implements Closeable {
         return written;
     }
 
-    private void writeGroup(int count) throws IOException {
-        long length = Zstd.compressByteArray(compressed, 0, compressed.length, group, 0, count * Blocks.SIZE, LEVEL);
-        if (Zstd.isError(length)) {
-            throw new IOException("block group cannot be compressed: " + Zstd.getErrorName(length));
+    /** Consecutive blocks, the first of which begins a group. */
+    @SuppressWarnings("ArrayRecordComponent") // parts are never compared
+    private record Part(byte[] bytes, int offset, int blocks) {
+
+        /** Returns one frame for each group. */
+        List<byte[]> compress() throws IOException {
+            List<byte[]> frames = new ArrayList<>();
+            byte[] frame = new byte[LayerFormat.LONGEST_GROUP];
+            try (ZstdCompressCtx context = new ZstdCompressCtx().setLevel(LEVEL)) {
+                for (int i = 0; i < LayerFormat.groups(blocks); i++) {
+                    int from = offset + i * LayerFormat.GROUP * Blocks.SIZE;
+                    int size = LayerFormat.blocksIn(i, blocks) * Blocks.SIZE;
+                    frames.add(
+                            Arrays.copyOf(frame, context.compressByteArray(frame, 0, frame.length, bytes, from, size)));
+                }
+            } catch (ZstdException e) {
+                throw new IOException("block group cannot be compressed: " + e.getMessage(), e);
+            }
+            return frames;
         }
-        out.write(compressed, 0, (int) length);
-        ByteBuffer entry = ByteBuffer.allocate(LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
-        entry.putInt((int) length).putInt(LayerFormat.crc(compressed, 0, (int) length));
-        index.write(entry.array());
-        written += length;
+    }
+
+    private void write(List<byte[]> frames) throws IOException {
+        for (byte[] frame : frames) {
+            out.write(frame);
+            ByteBuffer entry = ByteBuffer.allocate(LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
+            entry.putInt(frame.length).putInt(LayerFormat.crc(frame, 0, frame.length));
+            index.write(entry.array());
+            written += frame.length;
+        }
     }
 
     @Override

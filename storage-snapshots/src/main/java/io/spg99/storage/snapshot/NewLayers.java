@@ -25,6 +25,7 @@ final class NewLayers implements Closeable {
     private final int layerBlocks;
     private final Supplier<String> names;
     private final Path scratch;
+    private final int threads;
     private final byte[] buffer = new byte[BUFFERED_BLOCKS * Blocks.SIZE];
     private final List<Layer> stored = new ArrayList<>();
 
@@ -33,8 +34,19 @@ final class NewLayers implements Closeable {
     private long placed;
     private @Nullable LayerWriter writer;
 
-    /** The numbers of the new layers follow those of {@code before}. */
-    NewLayers(SnapshotStore store, SnapshotReader before, int layerBlocks, Supplier<String> names, Path scratch) {
+    /**
+     * The numbers of the new layers follow those of {@code before}.
+     *
+     * @param threads how many may compress at once
+     */
+    NewLayers(
+            SnapshotStore store,
+            SnapshotReader before,
+            int layerBlocks,
+            Supplier<String> names,
+            Path scratch,
+            int threads) {
+        this.threads = threads;
         this.store = store;
         this.before = before;
         this.layerBlocks = layerBlocks;
@@ -44,8 +56,8 @@ final class NewLayers implements Closeable {
     }
 
     /** Adds one block, and appends its place to {@code runs}. */
-    void add(byte[] block, RunList runs) throws IOException {
-        System.arraycopy(block, 0, buffer, buffered * Blocks.SIZE, Blocks.SIZE);
+    void add(byte[] bytes, int offset, RunList runs) throws IOException {
+        System.arraycopy(bytes, offset, buffer, buffered * Blocks.SIZE, Blocks.SIZE);
         place(runs);
     }
 
@@ -69,13 +81,16 @@ final class NewLayers implements Closeable {
     private void flush() throws IOException {
         copies.read(0);
         copies = before.scatteredRead(buffer);
-        for (int i = 0; i < buffered; i++) {
+        int done = 0;
+        while (done < buffered) {
             if (writer == null) {
                 writer = new LayerWriter(
                         store.timeline(),
                         new BufferedOutputStream(Files.newOutputStream(scratch, StandardOpenOption.CREATE_NEW)));
             }
-            writer.add(buffer, i * Blocks.SIZE);
+            int count = Math.min(buffered - done, layerBlocks - writer.blocks());
+            writer.addAll(buffer, done * Blocks.SIZE, count, threads);
+            done += count;
             if (writer.blocks() == layerBlocks) {
                 upload(writer);
             }

@@ -5,10 +5,15 @@ import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,20 +44,48 @@ public final class RecoveryReadAhead {
     public static void start(
             SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most, Executor blocking) {
         if (wal.end().minus(redo) > LITTLE) {
-            blocking.execute(() -> run(snapshot, agent, wal, redo, most));
+            blocking.execute(() -> run(snapshot, agent, () -> WalBlocks.read(wal, redo), most));
         }
     }
 
-    private static void run(SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most) {
+    /** Does the same for a caller that has the result of {@link WalBlocks#read} already. */
+    public static void start(
+            SnapshotReader snapshot,
+            ReadThrough agent,
+            Map<RelationFile, BitSet> blocks,
+            long most,
+            Executor blocking) {
+        blocking.execute(() -> run(snapshot, agent, () -> blocks, most));
+    }
+
+    /** Joins each block with those that follow it in its file, so that one call writes them. */
+    static List<BlockRange> joined(List<BlockRange> blocks) {
+        List<BlockRange> ranges = new ArrayList<>();
+        for (BlockRange next : blocks) {
+            BlockRange last = ranges.isEmpty() ? null : ranges.getLast();
+            if (last != null
+                    && last.first() + last.count() == next.first()
+                    && last.file().equals(next.file())) {
+                ranges.set(ranges.size() - 1, new BlockRange(last.file(), last.first(), last.count() + next.count()));
+            } else {
+                ranges.add(next);
+            }
+        }
+        return ranges;
+    }
+
+    private static void run(
+            SnapshotReader snapshot, ReadThrough agent, Parallel.Task<Map<RelationFile, BitSet>> read, long most) {
+        TimelineId timeline = snapshot.manifest().timeline();
         try {
-            List<BlockRange> blocks = snapshot.inOrder(WalBlocks.read(wal, redo));
+            List<BlockRange> blocks = snapshot.inOrder(read.call());
             long bounded = Math.min(blocks.size(), most / RelationFile.BLOCK);
-            agent.foresee(blocks.subList(0, (int) bounded)).exceptionally(e -> {
-                LOG.debug("what recovery reads could not be fetched ahead: directory={}", wal.directory(), e);
+            agent.foresee(joined(blocks.subList(0, (int) bounded))).exceptionally(e -> {
+                LOG.debug("what recovery reads could not be fetched ahead: timeline={}", timeline, e);
                 return null;
             });
         } catch (IOException | UncheckedIOException e) {
-            LOG.debug("WAL cannot be read ahead: directory={}", wal.directory(), e);
+            LOG.debug("WAL cannot be read ahead: timeline={}", timeline, e);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import com.github.luben.zstd.ZstdDecompressCtx;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
@@ -127,35 +128,50 @@ final class ScatteredRead {
     private void read(List<Stretch> batch, boolean keep) throws IOException {
         List<byte[]> stored = objects.read(batch.stream().map(Stretch::range).toList());
         byte[] blocks = new byte[LayerFormat.GROUP * Blocks.SIZE];
-        for (int i = 0; i < batch.size(); i++) {
-            Stretch stretch = batch.get(i);
-            for (Map.Entry<Integer, List<Part>> group : stretch.groups().entrySet()) {
-                decompress(stretch, stored.get(i), group.getKey(), blocks);
-                group.getValue().forEach(part -> copy(blocks, part));
-                if (keep) {
-                    layers.keepGroup(stretch.layer(), group.getKey(), blocks.clone());
+        try (ZstdDecompressCtx context = new ZstdDecompressCtx()) {
+            for (int i = 0; i < batch.size(); i++) {
+                Stretch stretch = batch.get(i);
+                for (Map.Entry<Integer, List<Part>> group : stretch.groups().entrySet()) {
+                    List<Part> parts = group.getValue();
+                    if (!keep && parts.size() == 1 && parts.getFirst().count() == LayerFormat.GROUP) {
+                        decompress(
+                                context,
+                                stretch,
+                                stored.get(i),
+                                group.getKey(),
+                                result,
+                                parts.getFirst().offset());
+                        continue;
+                    }
+                    decompress(context, stretch, stored.get(i), group.getKey(), blocks, 0);
+                    parts.forEach(part -> copy(blocks, part));
+                    if (keep) {
+                        layers.keepGroup(stretch.layer(), group.getKey(), blocks.clone());
+                    }
                 }
             }
         }
     }
 
-    private void decompress(Stretch stretch, byte[] stored, int group, byte[] into) throws IOException {
+    private void decompress(ZstdDecompressCtx context, Stretch stretch, byte[] stored, int group, byte[] into, int at)
+            throws IOException {
         try {
-            stretch.index().decompress(group, stored, stretch.range().offset(), into);
+            stretch.index().decompress(context, group, stored, stretch.range().offset(), into, at);
         } catch (CorruptSnapshotException e) {
             // The damage may be in a cache or on the way, and not in the object.
             try {
-                reread(stretch.index(), group, into);
+                reread(context, stretch.index(), group, into, at);
             } catch (CorruptSnapshotException again) {
                 // A repair may have replaced the layer by one with the same blocks and another index.
-                reread(layers.reloadIndex(stretch.layer()), group, into);
+                reread(context, layers.reloadIndex(stretch.layer()), group, into, at);
             }
         }
     }
 
-    private void reread(LayerIndex index, int group, byte[] into) throws IOException {
+    private void reread(ZstdDecompressCtx context, LayerIndex index, int group, byte[] into, int at)
+            throws IOException {
         ObjectRange range = index.range(group, group);
-        index.decompress(group, objects.reread(range), range.offset(), into);
+        index.decompress(context, group, objects.reread(range), range.offset(), into, at);
     }
 
     private void copy(byte[] group, Part part) {

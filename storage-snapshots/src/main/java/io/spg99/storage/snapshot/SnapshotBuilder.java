@@ -32,6 +32,10 @@ public final class SnapshotBuilder {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
 
+    /** These compress for a client that waits. Other snapshots use one thread, and leave the processors to servers. */
+    private static final int THREADS_IN_A_HURRY =
+            Math.min(8, Runtime.getRuntime().availableProcessors());
+
     private final SnapshotStore store;
     private final SnapshotReader before;
     private final DirectoryChanges changes;
@@ -46,7 +50,7 @@ public final class SnapshotBuilder {
      * @param redo   as in its {@code pg_control}
      * @param clock  asked for each new object, so that nothing looks old while it is being made
      * @param random makes the names of the new objects unique
-     * @param compacts false to store only what has changed
+     * @param compacts false if a client waits: the snapshot then stores only what has changed
      */
     public record Target(
             int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts) {
@@ -143,7 +147,8 @@ public final class SnapshotBuilder {
                 rewritten.add(file);
             }
         }
-        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch)) {
+        int threads = target.compacts() ? 1 : THREADS_IN_A_HURRY;
+        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch, threads)) {
             before.tables().forEach(known(rewritten), (i, old) -> {
                 FileChange file = rewritten.get(i);
                 manifest.release(file.known(), old);

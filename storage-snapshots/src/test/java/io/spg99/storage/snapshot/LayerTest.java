@@ -75,6 +75,28 @@ public class LayerTest {
     }
 
     @Test
+    void givenManyBlocks_whenSeveralThreadsCompressThem_thenTheLayerHasTheSameBytes() throws IOException {
+        int count = 300;
+        byte[] blocks = new byte[count * Blocks.SIZE];
+        ByteArrayOutputStream expected = new ByteArrayOutputStream();
+        LayerWriter single = new LayerWriter(ManifestCodecTest.TIMELINE, expected);
+        for (int i = 0; i < count; i++) {
+            System.arraycopy(block(i), 0, blocks, i * Blocks.SIZE, Blocks.SIZE);
+            single.add(blocks, i * Blocks.SIZE);
+        }
+        single.finish();
+
+        for (int split : new int[] {0, 3, 8, 131, 298}) {
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            LayerWriter writer = new LayerWriter(ManifestCodecTest.TIMELINE, out);
+            writer.addAll(blocks, 0, split, 3);
+            writer.addAll(blocks, split * Blocks.SIZE, count - split, 3);
+            writer.finish();
+            assertArrayEquals(expected.toByteArray(), out.toByteArray(), "split=" + split);
+        }
+    }
+
+    @Test
     void givenALayerOfAnotherTimelineOrLength_whenOpened_thenItIsReported() throws IOException {
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);
         TimelineId other = new TimelineId("0123456789abcdef0123456789abcdee");

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A timeline's directory: the file {@code control}, and segment files with PostgreSQL's names. A new segment is a
- * preallocated spare, or a sparse file if there is no spare. When its generation has ended, it shrinks to the bytes
+ * preallocated spare, or a sparse file if there is no spare or the WAL arrives in bulk. When its generation has ended, it shrinks to the bytes
  * written, because each start begins a segment file and must not cost a whole segment permanently.
  */
 public final class FileWalDisk implements WalDisk {
@@ -41,6 +41,12 @@ public final class FileWalDisk implements WalDisk {
     /** WAL is written to the last segment, or its head is filled: more are never needed at once. */
     private static final int OPEN_SEGMENTS = 2;
 
+    /**
+     * WAL arrives in bulk if a sync covers this many bytes on average. A spare would then save little at each sync, and
+     * its zeros would double what the disk must write.
+     */
+    static final int BULK_BYTES = 32 << 10;
+
     private final Path directory;
     private final int segmentSize;
     private final SpareSegments spares;
@@ -53,6 +59,16 @@ public final class FileWalDisk implements WalDisk {
 
     /** A file's name is not durable yet. */
     private boolean namesChanged;
+
+    /** The bytes written and the syncs made since the newest file was begun. */
+    private long recentBytes;
+
+    private long recentSyncs;
+
+    /** The newest file, if it was left sparse for bulk WAL. Nothing was ever written from {@link #sparseFrom} on. */
+    private @Nullable Segment sparse;
+
+    private int sparseFrom;
 
     private FileWalDisk(Path directory, int segmentSize, SpareSegments spares) {
         this.directory = directory;
@@ -138,6 +154,10 @@ public final class FileWalDisk implements WalDisk {
     public void write(Segment segment, int offset, ByteBuffer bytes) throws IOException {
         FileChannel channel = writable(segment, offset);
         changed.add(channel);
+        recentBytes += bytes.remaining();
+        if (segment.equals(sparse)) {
+            sparseFrom = Math.max(sparseFrom, offset + bytes.remaining());
+        }
         long next = offset;
         while (bytes.hasRemaining()) {
             next += channel.write(bytes, next);
@@ -227,12 +247,17 @@ public final class FileWalDisk implements WalDisk {
             namesChanged = true;
             // What a timeline begins with are some bytes, to which nothing is added.
             boolean first = !Files.exists(directory.resolve(CONTROL));
+            boolean bulk = offset == 0 && recentBytes >= segmentSize && recentBytes >= recentSyncs * BULK_BYTES;
+            recentBytes = 0;
+            recentSyncs = 0;
+            sparse = bulk ? segment : null;
+            sparseFrom = 0;
             if (first) {
                 Files.createFile(file);
-            } else if (!spares.take(segmentSize, file, offset == 0)) {
-                try (FileChannel sparse =
+            } else if (bulk || !spares.take(segmentSize, file, offset == 0)) {
+                try (FileChannel empty =
                         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-                    sparse.write(ByteBuffer.allocate(1), segmentSize - 1L);
+                    empty.write(ByteBuffer.allocate(1), segmentSize - 1L);
                 }
             }
         }
@@ -253,12 +278,26 @@ public final class FileWalDisk implements WalDisk {
 
     @Override
     public void sync() throws IOException {
+        if (!changed.isEmpty() && ++recentSyncs > segmentSize / BULK_BYTES) {
+            fillSparse();
+        }
         for (FileChannel channel : channels.values()) {
             syncIfChanged(channel);
         }
         if (namesChanged) {
             DurableFiles.syncDirectory(directory);
             namesChanged = false;
+        }
+    }
+
+    /** Small commits have followed the bulk. Each of their syncs would also write metadata while the file has a hole. */
+    private void fillSparse() throws IOException {
+        Segment segment = sparse;
+        sparse = null;
+        if (segment != null && channels.containsKey(segment) && freeSpace() == FreeSpace.Level.ENOUGH) {
+            FileChannel channel = writable(segment, sparseFrom);
+            changed.add(channel);
+            SpareSegments.writeZeros(channel, sparseFrom, segmentSize);
         }
     }
 

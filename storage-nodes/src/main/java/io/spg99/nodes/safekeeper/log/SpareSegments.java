@@ -151,13 +151,7 @@ public final class SpareSegments implements Closeable {
         Path temporary = spare.resolveSibling(spare.getFileName() + ".tmp");
         try (FileChannel channel =
                 FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            ByteBuffer zeros = ByteBuffer.allocate(Math.min(CHUNK, size));
-            for (int left = size; left > 0; left -= zeros.limit()) {
-                zeros.clear().limit(Math.min(left, zeros.capacity()));
-                while (zeros.hasRemaining()) {
-                    channel.write(zeros);
-                }
-            }
+            writeZeros(channel, 0, size);
             channel.force(true);
         } catch (IOException e) {
             Files.deleteIfExists(temporary);
@@ -165,6 +159,13 @@ public final class SpareSegments implements Closeable {
         }
         Files.move(temporary, spare, StandardCopyOption.ATOMIC_MOVE);
         DurableFiles.syncDirectory(directory);
+    }
+
+    static void writeZeros(FileChannel channel, int from, int to) throws IOException {
+        ByteBuffer zeros = ByteBuffer.allocate(CHUNK);
+        for (int at = from; at < to; ) {
+            at += channel.write(zeros.clear().limit(Math.min(CHUNK, to - at)), at);
+        }
     }
 
     @Override

@@ -175,6 +175,8 @@ public final class WalRecordWalker {
                 skipPadding(bytes);
             } else if (inPageHeader()) {
                 takePageHeader(bytes);
+            } else if (recordSeen == 0 && takeWholeRecord(bytes)) {
+                completeRecord();
             } else if (recordSeen < RECORD_HEADER) {
                 takeRecordHeader(bytes);
             } else {
@@ -198,7 +200,7 @@ public final class WalRecordWalker {
     }
 
     private int headerLength() {
-        return position.segmentStart(segmentSize).equals(pageStart()) ? LONG_HEADER : SHORT_HEADER;
+        return position.offset(segmentSize) < PAGE ? LONG_HEADER : SHORT_HEADER;
     }
 
     private Lsn pageStart() {
@@ -210,7 +212,7 @@ public final class WalRecordWalker {
     }
 
     private boolean inPageHeader() {
-        return pageOffset() < headerLength();
+        return pageOffset() < LONG_HEADER && pageOffset() < headerLength();
     }
 
     private void skipPadding(ByteBuffer bytes) {
@@ -272,6 +274,39 @@ public final class WalRecordWalker {
         crc.reset();
     }
 
+    /**
+     * Takes an ordinary record that is correct and lies within this page and these bytes, as most do. For any other
+     * record it takes nothing and returns false. The steps that take a record in parts then report what is wrong.
+     */
+    private boolean takeWholeRecord(ByteBuffer bytes) {
+        int room = Math.min(bytes.remaining(), PAGE - pageOffset()) & -8;
+        if (room < RECORD_HEADER || !bytes.hasArray()) {
+            return false;
+        }
+        byte[] array = bytes.array();
+        int at = bytes.arrayOffset() + bytes.position();
+        System.arraycopy(array, at, recordHeader.array(), 0, RECORD_HEADER);
+        recordHeader.clear();
+        int length = recordHeader.getInt(0);
+        if (length <= RECORD_HEADER || length > room || isSwitch() || recordHeader.getLong(8) != lastRecord.value()) {
+            return false;
+        }
+        crc.reset();
+        crc.update(array, at + RECORD_HEADER, length - RECORD_HEADER);
+        crc.update(array, at, CRC_OFFSET);
+        if ((int) crc.getValue() != recordHeader.getInt(CRC_OFFSET)) {
+            return false;
+        }
+        if (listener != null) {
+            listener.data(recordHeader, 0, bytes.slice(bytes.position() + RECORD_HEADER, length - RECORD_HEADER));
+        }
+        int padded = (length + 7) & -8;
+        bytes.position(bytes.position() + padded);
+        recordBegin = position;
+        position = position.plus(padded);
+        return true;
+    }
+
     private void takeRecordHeader(ByteBuffer bytes) throws MalformedWalException {
         if (recordSeen == 0) {
             recordBegin = position;
@@ -323,10 +358,7 @@ public final class WalRecordWalker {
         }
         crc.update(recordHeader.array(), 0, CRC_OFFSET);
         expect(recordBegin, "record checksum", Integer.toUnsignedLong(recordHeader.getInt(CRC_OFFSET)), crc.getValue());
-        int info = Byte.toUnsignedInt(recordHeader.get(16)) & 0xF0;
-        int resourceManager = recordHeader.get(17);
-        boolean switching = resourceManager == 0 && info == XLOG_SWITCH;
-        if (switching) {
+        if (isSwitch()) {
             int offset = position.offset(segmentSize);
             padding = offset == 0 ? 0 : segmentSize - offset;
         } else {
@@ -351,6 +383,10 @@ public final class WalRecordWalker {
         headless = false;
         recordSeen = 0;
         recordLength = 0;
+    }
+
+    private boolean isSwitch() {
+        return recordHeader.get(17) == 0 && (recordHeader.get(16) & 0xF0) == XLOG_SWITCH;
     }
 
     private boolean isCheckpoint() {

@@ -636,7 +636,7 @@ class TimelineLogTest {
         }
     }
 
-    private static long kilobytes(Path directory) throws IOException {
+    static long kilobytes(Path directory) throws IOException {
         String answer =
                 Programs.run(List.of("/usr/bin/du", "-sk", directory.toString()), Map.of(), "", Duration.ofSeconds(10));
         return Long.parseLong(answer.substring(0, answer.indexOf('\t')));

@@ -1,0 +1,134 @@
+package io.spg99.bench;
+
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LocalPostgres;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Clock;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The time and the CPU time of a bulk load and of random keys, beside one stock server with TLS, fsync and the same
+ * {@code shared_buffers}. The CPU time includes the client, and the work that follows until the servers are idle.
+ */
+final class HeavyWork {
+
+    private static final String PROFILE = "L3";
+
+    /** The servers are idle when they use less than this share of a core, for longer than a due snapshot waits. */
+    private static final double IDLE_CORES = 0.2;
+
+    private static final int IDLE_SECONDS = 3;
+    private static final int MOST_IDLE_CHECKS = 100;
+
+    @FunctionalInterface
+    private interface Login {
+        Connection connect() throws SQLException;
+    }
+
+    private record Side(PgBench pgbench, Login login, ProcessorTime.Group processes) {}
+
+    @FunctionalInterface
+    private interface Step {
+        void run(Side side) throws IOException, SQLException;
+    }
+
+    private record Cost(double seconds, double cpuSeconds) {}
+
+    private HeavyWork() {}
+
+    /** @param directory its own, new */
+    static void measure(Path directory, int rounds, int scale, int keys) throws Exception {
+        try (LocalPostgres server = LocalPostgres.create(directory.resolve("stock"));
+                DevProcess dev = DevProcess.start(directory.resolve("dev"), "--idle-timeout", "never")) {
+            PlatformParent database = new PlatformParent(dev, "heavy", 0);
+            database.create(PROFILE);
+            Side ours = new Side(database.pgbench(), database::connect, ProcessorTime.all(dev));
+            server.useTls(PlatformPki.open(directory.resolve("pki"), Clock.systemUTC())
+                    .gatewayServer(List.of("127.0.0.1")));
+            server.set("shared_buffers", sharedBuffers(ours));
+            server.start();
+            Side stock = new Side(new PgBench("stock", server.login()), server::connect, processes(server));
+            awaitIdle(ours);
+            for (int round = 1; round <= rounds; round++) {
+                String name = "round " + round + (round == 1 ? " (new JVM)" : "");
+                compare(
+                        name + ", load at scale " + scale,
+                        stock,
+                        ours,
+                        side -> side.pgbench().load(scale));
+                compare(name + ", " + keys + " random keys", stock, ours, side -> insertKeys(side, keys));
+            }
+        }
+    }
+
+    private static String sharedBuffers(Side side) throws SQLException {
+        try (Connection connection = side.login().connect();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SHOW shared_buffers")) {
+            row.next();
+            return row.getString(1);
+        }
+    }
+
+    private static ProcessorTime.Group processes(LocalPostgres server) throws IOException {
+        String pid = Files.readAllLines(server.data().resolve("postmaster.pid")).getFirst();
+        ProcessHandle postmaster = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
+        return () -> Stream.concat(Stream.of(postmaster), postmaster.descendants())
+                .map(ProcessHandle::pid)
+                .toList();
+    }
+
+    private static void insertKeys(Side side, int keys) throws SQLException {
+        try (Connection connection = side.login().connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute("DROP TABLE IF EXISTS keys");
+            statement.execute("CREATE TABLE keys (id uuid PRIMARY KEY)");
+            statement.execute("INSERT INTO keys SELECT gen_random_uuid() FROM generate_series(1, " + keys + ")");
+        }
+    }
+
+    private static void compare(String name, Side stock, Side ours, Step step) throws Exception {
+        Cost base = cost(stock, step);
+        Cost cost = cost(ours, step);
+        System.out.printf(
+                "%s: stock %.1f s, SPG99 %.1f s, ratio %.2f; CPU %.1f s and %.1f s, ratio %.2f%n",
+                name,
+                base.seconds(),
+                cost.seconds(),
+                cost.seconds() / base.seconds(),
+                base.cpuSeconds(),
+                cost.cpuSeconds(),
+                cost.cpuSeconds() / base.cpuSeconds());
+    }
+
+    private static Cost cost(Side side, Step step) throws Exception {
+        ProcessorTime.Group client = () -> List.of(ProcessHandle.current().pid());
+        long servers = ProcessorTime.of(side.processes());
+        long clientBefore = ProcessorTime.of(client);
+        long began = System.nanoTime();
+        step.run(side);
+        long took = System.nanoTime() - began;
+        long clientUsed = ProcessorTime.of(client) - clientBefore;
+        awaitIdle(side);
+        return new Cost(took / 1e9, (ProcessorTime.of(side.processes()) - servers + clientUsed) / 1e9);
+    }
+
+    private static void awaitIdle(Side side) throws IOException, InterruptedException {
+        List<ProcessorTime.Reading> used = List.of(() -> ProcessorTime.of(side.processes()));
+        for (int check = 0; check < MOST_IDLE_CHECKS; check++) {
+            if (ProcessorTime.cores(IDLE_SECONDS, used).getFirst() < IDLE_CORES) {
+                return;
+            }
+        }
+        throw new IllegalStateException(
+                "the servers do not become idle: server=" + side.pgbench().name());
+    }
+}

@@ -1,0 +1,165 @@
+package io.spg99.bench;
+
+import io.spg99.storage.object.ListedObject;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.PostgresProcesses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/** What random updates of single rows upload on one platform, and how long a branch and a crash then take. */
+final class UploadWork {
+
+    /** The rows have 170 bytes, which compress by half. */
+    private static final int ROWS_PER_MEGABYTE = 5376;
+
+    private static final int ROWS_PER_COMMIT = 20;
+
+    /**
+     * @param ratio the bytes that are uploaded for each byte of WAL in the long run; NaN if no snapshot was made
+     */
+    record Result(double ratio, Duration branch, Duration crash) {}
+
+    /** @param meanLag the WAL after the newest snapshot, on average */
+    private record Uploads(double ratio, long meanLag) {}
+
+    private final String name;
+    private final DevProcess dev;
+    private final PlatformParent database;
+
+    UploadWork(String name, DevProcess dev, int megabytes) {
+        this.name = name;
+        this.dev = dev;
+        this.database = new PlatformParent(dev, dev.get("database"), megabytes * ROWS_PER_MEGABYTE);
+    }
+
+    /** @param script a new file */
+    Result measure(int rate, Duration duration, Path script) throws Exception {
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE pgbench_accounts WITH (fillfactor = 90) AS SELECT aid, 0 AS abalance,"
+                    + " encode(sha512(aid::text::bytea), 'hex') AS filler FROM generate_series(1, "
+                    + database.accounts() + ") aid");
+            statement.execute("ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid)");
+            statement.execute("VACUUM (FREEZE, ANALYZE) pgbench_accounts");
+        }
+        database.rest();
+        Files.writeString(script, update(ROWS_PER_COMMIT));
+        Uploads uploads = watch(new FutureTask<>(() -> database.pgbench()
+                .run(2, duration, List.of("--rate=" + Math.ceilDiv(rate, ROWS_PER_COMMIT), "--file=" + script))));
+        database.rest();
+        write(uploads.meanLag());
+        Duration branch = database.copyToFirstRow();
+        DemoStatus before = DemoStatus.of(dev);
+        ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), before.id()))
+                .orElseThrow()
+                .destroyForcibly();
+        Duration crash = CrashBench.heal(
+                dev,
+                "UPDATE pgbench_accounts SET abalance = (" + CrashBench.laterGeneration(before.generation())
+                        + ") WHERE aid = 1");
+        System.out.printf(
+                "%s: after the mean lag of %.0f MB, a branch took %d ms and a crash %d ms%n",
+                name, uploads.meanLag() / 1e6, branch.toMillis(), crash.toMillis());
+        return new Result(uploads.ratio(), branch, crash);
+    }
+
+    private String update(int rows) {
+        return "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = ANY (ARRAY(SELECT random(1, %d) FROM generate_series(1, %d)))"
+                .formatted(database.accounts(), rows);
+    }
+
+    /** Lists the objects every second while the load runs, because tails of the WAL are soon replaced. */
+    private Uploads watch(FutureTask<?> load) throws Exception {
+        ObjectStore objects = LocalObjectStore.forReading(dev.data().resolve("objects"));
+        String prefix = "timelines/" + database.timeline() + "/";
+        Lsn from = walEnd();
+        Set<String> old = Set.copyOf(objects.list(prefix));
+        Map<String, Long> added = new HashMap<>();
+        LongSummaryStatistics lags = new LongSummaryStatistics();
+        Thread.ofPlatform().daemon().start(load);
+        do {
+            TimeUnit.SECONDS.sleep(1);
+            for (ListedObject object : objects.describe(prefix)) {
+                if (!old.contains(object.key())) {
+                    added.put(object.key().substring(prefix.length()), object.bytes());
+                }
+            }
+            lags.accept(DemoStatus.of(dev).snapshotLag());
+        } while (!load.isDone());
+        load.get();
+        return report(added, from, walEnd().minus(from), (long) lags.getAverage());
+    }
+
+    /** The WAL after the last snapshot is not paid for yet, so the ratio counts snapshots against the WAL in them. */
+    private Uploads report(Map<String, Long> added, Lsn from, long wal, long meanLag) throws IOException {
+        SnapshotStore store = new SnapshotStore(
+                LocalObjectStore.forReading(dev.data().resolve("objects")), StorageBench.timeline(dev));
+        List<String> snapshots = added.keySet().stream()
+                .filter(key -> key.startsWith("snapshots/"))
+                .map(key -> key.substring("snapshots/".length()))
+                .sorted()
+                .toList();
+        long all = sum(added, key -> true);
+        long archive = sum(added, key -> key.startsWith("wal/") || key.startsWith("tail/"));
+        double ratio = Double.NaN;
+        if (!snapshots.isEmpty()) {
+            Manifest last = store.read(snapshots.getLast());
+            // The name of a layer begins with its time. Later layers belong to a snapshot that is not complete.
+            String newest = "layers/%012X~".formatted(last.madeAtMillis());
+            long unfinished = sum(added, key -> key.startsWith("layers/") && key.compareTo(newest) > 0);
+            ratio = (double) archive / wal
+                    + (double) (all - archive - unfinished) / last.end().minus(from);
+        }
+        System.out.printf(
+                "%s: %.0f MB of WAL, %d snapshots, %.0f MB uploaded, of which %.0f MB are WAL: ratio %.1f, and %.1f in the long run%n",
+                name, wal / 1e6, snapshots.size(), all / 1e6, archive / 1e6, (double) all / wal, ratio);
+        return new Uploads(ratio, meanLag);
+    }
+
+    private static long sum(Map<String, Long> sizes, Predicate<String> keys) {
+        return sizes.keySet().stream().filter(keys).mapToLong(sizes::get).sum();
+    }
+
+    private void write(long walBytes) throws SQLException {
+        Lsn end = walEnd().plus(walBytes);
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            while (walEnd(statement).isBefore(end)) {
+                statement.execute(update(1000));
+            }
+        }
+    }
+
+    private Lsn walEnd() throws SQLException {
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            return walEnd(statement);
+        }
+    }
+
+    private static Lsn walEnd(Statement statement) throws SQLException {
+        try (ResultSet row = statement.executeQuery("SELECT pg_current_wal_lsn()")) {
+            row.next();
+            return Lsn.parse(row.getString(1));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.Layer;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * What one snapshot costs. All values are bytes.
+ *
+ * @param wal      the WAL that it covers
+ * @param uploaded what it adds to object storage
+ * @param extent   the parts of the files in which that WAL changes existing blocks, each from the first such block to
+ *                 the last. More WAL of the same work changes no more than that.
+ */
+public record SnapshotCost(long wal, long uploaded, long extent) {
+
+    /**
+     * Estimates a snapshot that is not made yet. It leaves out new blocks, because they take no more than their WAL.
+     *
+     * @param changed for each file, the existing blocks that the WAL changes
+     * @param layers  those of the previous snapshot, which show how well the blocks compress
+     */
+    static SnapshotCost estimate(long wal, Collection<BitSet> changed, List<Layer> layers) {
+        long storedBlocks = layers.stream().mapToLong(Layer::blocks).sum();
+        long bytesPerBlock = layers.stream().mapToLong(Layer::bytes).sum() / Math.max(1, storedBlocks);
+        long blocks = changed.stream().mapToLong(BitSet::cardinality).sum();
+        long extent = changed.stream()
+                .filter(file -> !file.isEmpty())
+                .mapToLong(file -> file.length() - file.nextSetBit(0))
+                .sum();
+        return new SnapshotCost(wal, blocks * bytesPerBlock, extent * RelationFile.BLOCK);
+    }
+
+    SnapshotCost withUploaded(long bytes) {
+        return new SnapshotCost(wal, bytes, extent);
+    }
+}

@@ -120,12 +120,21 @@ final class Watch {
             }
             if (System.nanoTime() > end) {
                 throw Failure.waitedInVain(
-                        "%s is still %s after %d s; the operation continues, and --timeout sets a longer wait"
-                                .formatted(what, state, patience.toSeconds()));
+                        "%s is still %s after %d s%s; the operation continues, and --timeout sets a longer wait"
+                                .formatted(
+                                        what,
+                                        state,
+                                        patience.toSeconds(),
+                                        now.map(Watch::delay).orElse("")));
             }
             LockSupport.parkNanos(pause.toNanos());
             pause = pause.multipliedBy(2).compareTo(LATER) < 0 ? pause.multipliedBy(2) : LATER;
         }
+    }
+
+    private static String delay(Json object) {
+        Json reason = object.get("scale_failure_reason");
+        return reason.isNull() ? "" : " (" + reason.text() + ")";
     }
 
     private static String state(Json object) {

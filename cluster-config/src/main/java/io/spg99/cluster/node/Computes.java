@@ -6,6 +6,7 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.compute.capacity.CapacityMetrics;
 import io.spg99.compute.capacity.CapacitySettings;
+import io.spg99.compute.capacity.MachineMemory;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.ComputeSettings;
 import io.spg99.compute.generation.Profile;
@@ -44,9 +45,6 @@ public final class Computes {
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Computes.class);
-
-    /** This holds the spare server, the system database and the start of one more. */
-    private static final long LEAST_MEMORY = 256L << 20;
 
     private Computes() {}
 
@@ -165,12 +163,15 @@ public final class Computes {
                 Confinement.of(config));
         resources.addFirst(compute);
         CapacitySettings capacity = CapacitySettings.from(config, member.roles().contains(Role.PAGESERVER));
-        if (capacity.size() < LEAST_MEMORY) {
+        if (capacity.size() < CapacitySettings.LEAST_SIZE) {
             throw new UserError(
                     "PostgreSQL servers would get only %d bytes of memory, and need at least %d MiB: set spg99.compute.memory with a unit, as in 8GiB, or use a larger machine"
-                            .formatted(capacity.size(), LEAST_MEMORY >> 20));
+                            .formatted(capacity.size(), CapacitySettings.LEAST_SIZE >> 20));
         }
         LOG.info("PostgreSQL servers may use {} MiB of memory on this node", capacity.size() >> 20);
+        if (capacity.size() > MachineMemory.ofThisProcess()) {
+            LOG.warn("spg99.compute.memory is more than this machine or cgroup has, so the node can run out of memory");
+        }
         compute.memory().use(capacity);
         CapacityMetrics.register(compute.memory(), meters);
         compute.sweep();

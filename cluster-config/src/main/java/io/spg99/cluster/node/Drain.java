@@ -71,7 +71,10 @@ final class Drain {
         return check.get()
                 .check(
                         new DrainCheck.Facts(
-                                moves.get().databases(true), states.hasOpenPeer(), states.buildsOnlyHere()),
+                                moves.get().databases(true),
+                                states.hasOpenPeer(),
+                                states.buildsOnlyHere(),
+                                states.databasesWithoutRoom()),
                         now);
     }
 

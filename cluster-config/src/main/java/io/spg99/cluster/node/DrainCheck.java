@@ -1,12 +1,13 @@
 package io.spg99.cluster.node;
 
+import io.spg99.storage.postgres.LogNames;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Finds out whether one drain of this node has finished, or why it cannot. Sleeping databases count too, if only this
@@ -35,8 +36,13 @@ final class DrainCheck {
      * @param awake          the IDs of the awake databases that depend on this node
      * @param hasOpenPeer    whether another node takes databases
      * @param buildsOnlyHere the builds that no such node has
+     * @param withoutRoom the awake databases for which no such node has memory
      */
-    record Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere) {}
+    record Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere, Set<String> withoutRoom) {
+        Facts(Set<String> awake, boolean hasOpenPeer, Set<String> buildsOnlyHere) {
+            this(awake, hasOpenPeer, buildsOnlyHere, Set.of());
+        }
+    }
 
     private final Supplier<CompletionStage<Set<String>>> catalog;
     private final Duration limit;
@@ -58,7 +64,9 @@ final class DrainCheck {
     }
 
     synchronized Result check(Facts facts, Instant now) {
-        Optional<Result> byPeers = facts.hasOpenPeer() ? checkBuilds(facts.buildsOnlyHere(), now) : checkAlone(facts);
+        Optional<Result> byPeers = facts.hasOpenPeer()
+                ? checkBuilds(facts.buildsOnlyHere(), now).or(() -> checkRoom(facts))
+                : checkAlone(facts);
         if (byPeers.isPresent()) {
             movingSince = now;
             return byPeers.get();
@@ -70,10 +78,27 @@ final class DrainCheck {
         if (now.isBefore(movingSince.plus(limit))) {
             return Result.PROCEEDING;
         }
-        List<String> some = facts.awake().stream().sorted().limit(MOST_NAMED).toList();
+
         return Result.blocked(("its databases have not all moved within %d s, for example %s: 'spg99 db show' prints"
                         + " the cause as last_error or scale_failure_reason, and 'spg99 db stop' ends a writer")
-                .formatted(limit.toSeconds(), String.join(", ", some)));
+                .formatted(limit.toSeconds(), some(facts.awake())));
+    }
+
+    /** Commands take a database's name, which a node knows while the database is awake there. */
+    private static String some(Set<String> databaseIds) {
+        return databaseIds.stream()
+                .map(id -> LogNames.of(id).orElse(id))
+                .sorted()
+                .limit(MOST_NAMED)
+                .collect(Collectors.joining(", "));
+    }
+
+    private static Optional<Result> checkRoom(Facts facts) {
+        return facts.withoutRoom().isEmpty()
+                ? Optional.empty()
+                : Optional.of(Result.blocked(
+                        "no other compute node has memory for its databases, for example %s: add a node, or stop databases"
+                                .formatted(some(facts.withoutRoom()))));
     }
 
     private static Optional<Result> checkAlone(Facts facts) {

@@ -9,6 +9,7 @@ import io.spg99.cluster.input.Spelling;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.settings.DatabaseSetting;
@@ -212,6 +213,9 @@ public final class SettingsFile {
                 .ifPresent(kind -> {
                     throw wrong(file, value.origin(), path, "must be " + kind.words() + ": " + value.unwrapped());
                 });
+        CapacitySettings.mistake(settings, path).ifPresent(why -> {
+            throw wrong(file, value.origin(), path, why);
+        });
     }
 
     /** Returns the ports of a compute node's PostgreSQL servers. */

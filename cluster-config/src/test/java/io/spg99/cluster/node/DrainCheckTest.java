@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.node.DrainCheck.Facts;
 import io.spg99.cluster.node.DrainCheck.Result;
+import io.spg99.storage.postgres.LogNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -70,5 +71,13 @@ class DrainCheckTest {
         assertBlocked("no other compute node", at(100, new Facts(Set.of("db_1"), false, Set.of())));
         assertEquals(Result.PROCEEDING, at(189, BUSY));
         assertBlocked("db_1", at(190, BUSY));
+    }
+
+    @Test
+    void aDrainWithoutRoomElsewhereSaysSoAtOnceAndNamesADatabase() {
+        LogNames.put("db_full", "acme", "shop");
+        assertBlocked(
+                "has memory for its databases, for example acme/shop",
+                at(1, new Facts(Set.of("db_full"), true, Set.of(), Set.of("db_full"))));
     }
 }

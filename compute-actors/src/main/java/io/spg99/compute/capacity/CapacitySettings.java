@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * How a compute node admits servers.
@@ -16,6 +17,9 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
 
     /** A node with these settings admits every server. */
     public static final CapacitySettings UNLIMITED = new CapacitySettings(1L << 60, false, Duration.ZERO);
+
+    /** This holds the spare server, the system database and the start of one more. */
+    public static final long LEAST_SIZE = 256L << 20;
 
     /** This is for the JVM beside its heap: compiled code, classes, stacks and network buffers. */
     private static final long JVM_BYTES = 512L << 20;
@@ -36,6 +40,19 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
                                 hasPageserver),
                 config.getBoolean("reserve-profiles"),
                 config.getDuration("early-sleep-after"));
+    }
+
+    /** Returns what is wrong with the setting at {@code path}. A number without a unit means bytes or milliseconds. */
+    public static Optional<String> mistake(Config root, String path) {
+        return switch (path) {
+            case "spg99.compute.memory" ->
+                Optional.of("must be 0, or a size of at least 256MiB with its unit")
+                        .filter(why -> root.getBytes(path) != 0 && root.getBytes(path) < LEAST_SIZE);
+            case "spg99.compute.room-timeout", "spg99.compute.early-sleep-after" ->
+                Optional.of("must be a duration of at least 1s, with its unit")
+                        .filter(why -> root.getDuration(path).toSeconds() < 1);
+            default -> Optional.empty();
+        };
     }
 
     /** The heap is seldom full, so even a machine that is hardly larger than the heap runs a few databases. */

@@ -23,6 +23,7 @@ public final class Charge {
     private int samples;
     private long ownBytes;
     private boolean ending;
+    private boolean resting;
 
     /** Present for a tenant's writer. */
     private Optional<Relief> relief = Optional.empty();
@@ -55,7 +56,10 @@ public final class Charge {
 
     /** Charges only {@code shared_buffers}, for a server that waits and so cannot grow. */
     public void rests() {
-        ledger.change(() -> samples = FIRST_COUNTED_SAMPLE);
+        ledger.change(() -> {
+            samples = FIRST_COUNTED_SAMPLE;
+            resting = true;
+        });
     }
 
     /** The server has become the writer of a tenant's database. */
@@ -78,6 +82,19 @@ public final class Charge {
         ledger.remove(this);
     }
 
+    /** Like {@link #release}, but the memory stays reserved for a moment for the next writer of this database. */
+    public void keepFor(String databaseId) {
+        ledger.change(() -> {
+            ending = false;
+            relief = Optional.empty();
+            ledger.keep(databaseId, this);
+        });
+    }
+
+    long ownBytes() {
+        return ownBytes;
+    }
+
     long bytes(CapacitySettings settings) {
         long expected = expected(settings);
         return samples < FIRST_COUNTED_SAMPLE ? Math.max(settings.atStart(need), expected) : expected;
@@ -86,6 +103,9 @@ public final class Charge {
     /** Returns the charge without the surplus of the first seconds, for which no database should be stopped. */
     long expected(CapacitySettings settings) {
         long measured = need.shared() + ownBytes;
+        if (resting) {
+            return measured;
+        }
         return settings.charge(need, samples < FIRST_COUNTED_SAMPLE ? Math.max(need.least(), measured) : measured);
     }
 

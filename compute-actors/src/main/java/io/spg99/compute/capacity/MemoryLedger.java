@@ -5,8 +5,11 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -23,14 +26,22 @@ public final class MemoryLedger {
     /** A request for a move is valid for a few seconds. */
     private static final Duration MOVE_REPEAT = Duration.ofMillis(500);
 
+    /** A crashed writer is replaced within this time, and so is one that a restore has ended. */
+    public static final Duration KEEP_TIME = Duration.ofSeconds(15);
+
     private static final Comparator<Charge> ORDER =
             Comparator.<Charge, Urgency>comparing(charge -> charge.urgency).thenComparing(charge -> charge.since);
 
     private record Move(Charge writer, Instant until) {}
 
+    private record Kept(Charge charge, Instant until) {}
+
     private final InstantSource clock;
     private final Set<Charge> admitted = new LinkedHashSet<>();
     private final List<Charge> waiting = new ArrayList<>();
+
+    /** The charges of writers that have ended without a stop, by database ID. They still count as admitted. */
+    private final Map<String, Kept> kept = new HashMap<>();
 
     private CapacitySettings settings = CapacitySettings.UNLIMITED;
     private Optional<Move> move = Optional.empty();
@@ -64,8 +75,35 @@ public final class MemoryLedger {
         return charge;
     }
 
+    /** Like {@link #request}, for a writer. It takes over the memory that is kept for its database. */
+    public synchronized Charge requestWriter(String databaseId, Need need, Urgency urgency, Instant since) {
+        if (!keepsMemoryFor(databaseId)) {
+            return request(need, urgency, since);
+        }
+        Charge before = Objects.requireNonNull(kept.remove(databaseId)).charge();
+        admitted.remove(before);
+        return request(need, need.whole() <= before.need.whole() ? Urgency.ALWAYS : Urgency.LOST_WRITER, since);
+    }
+
+    public synchronized boolean keepsMemoryFor(String databaseId) {
+        releaseKept(clock.instant());
+        return kept.containsKey(databaseId);
+    }
+
+    synchronized void keep(String databaseId, Charge charge) {
+        Kept earlier = kept.put(databaseId, new Kept(charge, clock.instant().plus(KEEP_TIME)));
+        if (earlier != null) {
+            admitted.remove(earlier.charge());
+        }
+    }
+
+    private void releaseKept(Instant now) {
+        kept.values().removeIf(entry -> entry.until().isBefore(now) && admitted.remove(entry.charge()));
+    }
+
     public synchronized Room room() {
         Instant now = clock.instant();
+        releaseKept(now);
         long used = 0;
         long idle = 0;
         for (Charge charge : admitted) {
@@ -80,11 +118,15 @@ public final class MemoryLedger {
 
     /** Says why a server is not admitted. The text is for the database's owner, so it has no figures of others. */
     public synchronized String whyNoRoom(Need need) {
-        long bytes = settings.atStart(need);
-        return (bytes > Room.limitOf(settings.size())
+        return (isTooSmallFor(need)
                         ? "its server needs %d MiB of memory to start, which is more than a compute node has"
                         : "no compute node has the %d MiB of free memory that its server needs to start")
-                .formatted(bytes >> 20);
+                .formatted(settings.atStart(need) >> 20);
+    }
+
+    /** Returns true if the server would not fit even on the empty node. */
+    public synchronized boolean isTooSmallFor(Need need) {
+        return settings.atStart(need) > Room.limitOf(settings.size());
     }
 
     /** Counts a wake that was given up for lack of room. */
@@ -116,6 +158,7 @@ public final class MemoryLedger {
     /** Admits the servers that fit. If others wait, or the servers have outgrown the limit, it frees memory. */
     public synchronized void review() {
         Instant now = clock.instant();
+        releaseKept(now);
         long outgrown = expected(charge -> !charge.isLeaving(now)) - Room.limitOf(settings.size());
         long lacking = waiting.isEmpty() ? 0 : admitWaiting(now);
         long freed = stopIdle(Math.max(outgrown, lacking), now);
@@ -190,14 +233,13 @@ public final class MemoryLedger {
         return freed;
     }
 
-    /** The writers take turns, the largest first. */
+    /** The writers take turns. Those whose sessions use least come first, because a running statement cannot move. */
     private void moveOne(Instant now) {
         move = move.filter(current ->
                         admitted.contains(current.writer()) && current.until().isAfter(now))
                 .or(() -> admitted.stream()
                         .filter(charge -> charge.isMovable(now))
-                        .min(Comparator.comparing(Charge::askedToMove)
-                                .thenComparingLong(charge -> -charge.bytes(settings)))
+                        .min(Comparator.comparing(Charge::askedToMove).thenComparingLong(Charge::ownBytes))
                         .map(writer -> new Move(writer, now.plus(MOVE_LIMIT))));
         move.map(Move::writer)
                 .filter(writer -> writer.isMovable(now) && writer.askedToMove().isBefore(now.minus(MOVE_REPEAT)))

@@ -564,7 +564,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void end(Cause cause) {
         shutdown.begin(cause);
-        memory.onEnding();
+        memory.onEnding(cause instanceof Cause.Requested);
         become(ENDING, cause.reason());
         steps.interrupt();
         setDeadline(INTERRUPT_DEADLINE);

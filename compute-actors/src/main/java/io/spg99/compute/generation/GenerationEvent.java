@@ -22,8 +22,12 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /** The generation waits in the start queue, and its deadlines have not begun. Repeated every few seconds. */
     record InLine(int generation) implements GenerationEvent {}
 
-    /** The generation's node has no memory for it yet, and its deadlines have not begun. Repeated twice a second. */
-    record AwaitsRoom(int generation, String reason) implements GenerationEvent {}
+    /**
+     * The generation's node has no memory for it yet, and its deadlines have not begun. Repeated twice a second.
+     *
+     * @param tooLarge whether it would not fit even on the empty node
+     */
+    record AwaitsRoom(int generation, String reason, boolean tooLarge) implements GenerationEvent {}
 
     /** The writer's node is full, and asks that the database sleeps if it is idle. */
     record SleepWanted(int generation) implements GenerationEvent {}

@@ -59,6 +59,8 @@ public final class Placement
 
     private record Run(String databaseId, int generation) {}
 
+    private record Departure(Place place, long nanos) {}
+
     private final BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> here;
 
     private final PeerNodes peers;
@@ -70,6 +72,9 @@ public final class Placement
 
     /** The nodes that each running writer's candidates have used. */
     private final Map<Run, List<Place>> tried = new ConcurrentHashMap<>();
+
+    /** The other node on which a database's generation has just ended. That node may still keep its memory for the next writer. */
+    private final Map<String, Departure> departures = new ConcurrentHashMap<>();
 
     private volatile List<Place> places = List.of(Place.HERE);
 
@@ -219,10 +224,13 @@ public final class Placement
         long bytes = hints.atStart(spec.profile());
         boolean mayStay = usable.contains(Place.HERE);
         if (spec.failures() < FAILURES_HERE) {
-            Fit local = alwaysFits.test(spec) ? Fit.NOW : hints.fit(Optional.empty(), bytes, spec.urgency());
+            Fit local = alwaysFits.test(spec) || hints.isKeptHere(spec.databaseId())
+                    ? Fit.NOW
+                    : hints.fit(Optional.empty(), bytes, spec.urgency());
             Optional<Place> best = mayStay && (local == Fit.NOW || local == Fit.UNKNOWN)
                     ? Optional.empty()
-                    : roomiest(usable, bytes, spec.urgency());
+                    : roomiest(usable, bytes, spec.urgency())
+                            .or(() -> lastPlace(spec.databaseId()).filter(usable::contains));
             if (best.isPresent() || mayStay) {
                 return best.orElse(Place.HERE);
             }
@@ -230,6 +238,16 @@ public final class Placement
         return mayStay
                 ? another(spec, usable)
                 : usable.get(Math.floorMod(spec.failures() + spec.databaseId().hashCode(), usable.size()));
+    }
+
+    private Optional<Place> lastPlace(String databaseId) {
+        forgetOldDepartures();
+        return Optional.ofNullable(departures.get(databaseId)).map(Departure::place);
+    }
+
+    private void forgetOldDepartures() {
+        long now = System.nanoTime();
+        departures.values().removeIf(departure -> now - departure.nanos() > MemoryLedger.KEEP_TIME.toNanos());
     }
 
     /** Free memory is better than that of idle databases, which must be stopped first. */
@@ -332,7 +350,10 @@ public final class Placement
         public Behavior<GenerationCommand> aroundSignal(
                 TypedActorContext<GenerationCommand> context, Signal signal, SignalTarget<GenerationCommand> target) {
             if (signal instanceof PostStop) {
-                running.remove(run);
+                forgetOldDepartures();
+                Optional.ofNullable(running.remove(run))
+                        .filter(place -> place.elsewhere().isPresent())
+                        .ifPresent(place -> departures.put(run.databaseId(), new Departure(place, System.nanoTime())));
                 tried.remove(run);
             }
             return target.apply(context, signal);

@@ -71,6 +71,12 @@ public final class RoomHints {
         return reported(node).map(room -> Math.min(room.size(), whole)).orElse(whole);
     }
 
+    boolean isKeptHere(String databaseId) {
+        return peers.memoryHere()
+                .filter(ledger -> ledger.keepsMemoryFor(databaseId))
+                .isPresent();
+    }
+
     long left(Optional<Address> node) {
         return room(node).map(Room::left).orElse(0L);
     }

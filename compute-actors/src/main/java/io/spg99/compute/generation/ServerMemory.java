@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.capacity.Charge;
 import io.spg99.compute.capacity.MemoryLedger;
+import io.spg99.compute.capacity.Need;
 import io.spg99.compute.capacity.Relief;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.generation.InternalCommand.Timer;
@@ -18,10 +19,19 @@ final class ServerMemory implements Relief {
     private final Urgency urgency;
     private final Charge charge;
 
+    /** True while the generation is a tenant's writer that nobody has asked to stop. */
+    private boolean needed;
+
+    private boolean released;
+
     ServerMemory(GenerationContext context, Urgency urgency, Instant since) {
         this.context = context;
         this.urgency = urgency;
-        this.charge = context.node().memory().request(context.spec().profile().need(), urgency, since);
+        GenerationSpec spec = context.spec();
+        MemoryLedger ledger = context.node().memory();
+        this.charge = spec.prepareOnly()
+                ? ledger.request(spec.profile().need(), urgency, since)
+                : ledger.requestWriter(spec.databaseId(), spec.profile().need(), urgency, since);
     }
 
     /** Returns true if the generation is admitted now. Otherwise it gets {@link InternalCommand.RoomFound} later. */
@@ -44,13 +54,15 @@ final class ServerMemory implements Relief {
             return;
         }
         GenerationSpec spec = context.spec();
+        Need need = spec.profile().need();
         context.owner()
                 .tell(new GenerationEvent.AwaitsRoom(
-                        spec.generation(), ledger.whyNoRoom(spec.profile().need())));
+                        spec.generation(), ledger.whyNoRoom(need), ledger.isTooSmallFor(need)));
     }
 
     void onServing() {
         if (urgency != Urgency.ALWAYS) {
+            needed = true;
             charge.serves(this);
         }
     }
@@ -63,12 +75,23 @@ final class ServerMemory implements Relief {
         charge.lastUsed(when);
     }
 
-    void onEnding() {
+    /** @param requested whether it stops in order, so that no next writer needs its memory */
+    void onEnding(boolean requested) {
+        needed &= !requested;
         charge.ends();
     }
 
+    /** It is harmless to call this again. */
     void release() {
-        charge.release();
+        if (released) {
+            return;
+        }
+        released = true;
+        if (needed) {
+            charge.keepFor(context.spec().databaseId());
+        } else {
+            charge.release();
+        }
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
@@ -235,8 +236,13 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
             getContext()
                     .pipeToSelf(
                             next.done(),
-                            (result, failure) -> result != null ? result : new StepFailed(step, failure.toString()));
+                            (result, failure) -> result != null ? result : new StepFailed(step, describe(failure)));
         }
+    }
+
+    /** The reason of a failed start reaches the tenant, and the message of a plain IOException is a whole sentence. */
+    private static String describe(Throwable failure) {
+        return failure.getClass() == IOException.class ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
     private Behavior<Command> onPostStop() {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -183,26 +185,56 @@ class MemoryLedgerTest {
 
     @Test
     void anOutgrownNodeMovesOneWriterAtATimeAndTriesAnotherIfItStays() {
-        Charge smaller = writer("smaller", 300);
+        writer("smaller", 300);
         Charge larger = writer("larger", 400);
 
         use(larger, 650);
         pass(Duration.ofSeconds(1));
         pass(Duration.ofSeconds(30));
-        use(smaller, 100);
+        use(larger, 100);
         pass(Duration.ofSeconds(1));
 
-        assertEquals(List.of("move larger 650", "move larger 650", "move smaller 300"), asked);
+        assertEquals(List.of("move smaller 300", "move smaller 300", "move larger 650"), asked);
+    }
+
+    @Test
+    void theMemoryOfACrashedWriterIsKeptForItsSuccessorForAWhile() {
+        writer("busy", 700);
+        Charge crashed = writer("crashed", 200);
+        Charge other = wake(L1);
+
+        crashed.ends();
+        crashed.keepFor("db");
+        assertFalse(runs(other));
+        Charge next = ledger.requestWriter("db", L1, Urgency.WAKE, now);
+        assertTrue(runs(next));
+
+        next.keepFor("db");
+        assertFalse(runs(other));
+        pass(MemoryLedger.KEEP_TIME.plusSeconds(1));
+        assertTrue(runs(other));
+    }
+
+    @Test
+    void aSizeOrATimeWithoutItsUnitIsAMistake() {
+        Config typed =
+                ConfigFactory.parseString("spg99.compute { memory = 12, room-timeout = 20, early-sleep-after = 5s }");
+
+        assertTrue(CapacitySettings.mistake(typed, "spg99.compute.memory").isPresent());
+        assertTrue(CapacitySettings.mistake(typed, "spg99.compute.room-timeout").isPresent());
+        assertFalse(CapacitySettings.mistake(typed, "spg99.compute.early-sleep-after")
+                .isPresent());
     }
 
     @Test
     void reservedProfilesAreChargedWhole() {
         ledger.use(new CapacitySettings(1200 * MIB, true, IDLE));
+        ledger.request(L1, Urgency.ALWAYS, now).rests();
         writer("first", 50);
         writer("second", 50);
 
         assertFalse(runs(wake(L1)));
-        assertEquals(1024 * MIB, ledger.room().used());
+        assertEquals((1024 + 32) * MIB, ledger.room().used());
         assertTrue(ledger.whyNoRoom(L3).contains("more than a compute node has"));
     }
 }

@@ -131,7 +131,7 @@ public class GenerationMessagesTest {
         checkAll(
                 GenerationEvent.class,
                 new GenerationEvent.InLine(4),
-                new GenerationEvent.AwaitsRoom(4, "no memory"),
+                new GenerationEvent.AwaitsRoom(4, "no memory", true),
                 new GenerationEvent.SleepWanted(4),
                 new GenerationEvent.MoveWanted(4, 1L << 33),
                 new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4")),

@@ -292,8 +292,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      * Sharding may now move the actor, or the generation is no longer in use.
      *
      * @param stays says instead that no other node can run the writer, so the sender should not wait for it
+     * @param lacksRoom whether it stays because no other node has memory for it
      */
-    public record Movable(String databaseId, int generation, boolean stays) implements LifecycleMessage {
+    public record Movable(String databaseId, int generation, boolean stays, boolean lacksRoom)
+            implements LifecycleMessage {
+
+        public Movable(String databaseId, int generation, boolean stays) {
+            this(databaseId, generation, stays, false);
+        }
+
         public Movable(String databaseId, int generation) {
             this(databaseId, generation, false);
         }

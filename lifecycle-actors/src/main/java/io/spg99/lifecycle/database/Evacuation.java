@@ -187,6 +187,9 @@ public final class Evacuation {
             answered.add(movable);
         } else if (mode instanceof Draining) {
             staying.put(movable.databaseId(), 0);
+            if (movable.lacksRoom()) {
+                states.addWithoutRoom(movable.databaseId());
+            }
         }
         if (!timers.isTimerActive(Timer.ANSWER_BATCH)) {
             timers.startSingleTimer(Timer.ANSWER_BATCH, ANSWER_BATCH);
@@ -241,6 +244,7 @@ public final class Evacuation {
 
     private void onListed(Optional<Listing> local) {
         listing = false;
+        states.keepWithoutRoomOnly(staying.keySet());
         timers.startSingleTimer(Timer.ROUND, mode instanceof Draining ? DRAIN_ROUND : QUIET_ROUND);
         boolean unmoved = local.filter(now -> now.size() == shards.size()).isPresent();
         ignored = unmoved && ready().size() == leavingShards() ? ignored + 1 : 0;

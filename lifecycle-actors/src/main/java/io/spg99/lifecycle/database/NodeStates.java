@@ -28,6 +28,9 @@ public final class NodeStates implements PeerNodes {
     private final Supplier<Set<String>> ownBuilds;
     private final Optional<MemoryLedger> ownMemory;
 
+    /** The databases that stay on this node during a drain, because no other node has memory for them. */
+    private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
+
     /** For a node without PostgreSQL builds. */
     public NodeStates() {
         this(Set::of);
@@ -81,6 +84,18 @@ public final class NodeStates implements PeerNodes {
         return states.values().stream()
                 .filter(state -> state.address().hasGlobalScope())
                 .allMatch(state -> state.builds().contains(build));
+    }
+
+    public Set<String> databasesWithoutRoom() {
+        return Set.copyOf(withoutRoom);
+    }
+
+    void addWithoutRoom(String databaseId) {
+        withoutRoom.add(databaseId);
+    }
+
+    void keepWithoutRoomOnly(Set<String> databaseIds) {
+        withoutRoom.retainAll(databaseIds);
     }
 
     public boolean hasOpenPeer() {

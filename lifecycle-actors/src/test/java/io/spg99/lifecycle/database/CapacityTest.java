@@ -51,10 +51,10 @@ class CapacityTest {
 
     /** The generation reports each second that it waits, and the actor has handled the last report afterwards. */
     private void waitForRoom(int generation, int seconds) {
-        world.report(new GenerationEvent.AwaitsRoom(generation, REASON));
+        world.report(new GenerationEvent.AwaitsRoom(generation, REASON, false));
         for (int second = 0; second < seconds; second++) {
             world.timePasses(Duration.ofSeconds(1));
-            world.report(new GenerationEvent.AwaitsRoom(generation, REASON));
+            world.report(new GenerationEvent.AwaitsRoom(generation, REASON, false));
         }
     }
 
@@ -88,6 +88,16 @@ class CapacityTest {
                 .reason()
                 .contains(REASON));
         assertEquals(0, count(DatabaseEvent.GenerationFailed.class));
+    }
+
+    @Test
+    void givenAProfileThatNoNodeCanHold_thenTheWakeIsRefusedAtOnce() {
+        beginWake();
+        world.say(new GenerationEvent.AwaitsRoom(2, REASON, true));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed on request");
+
+        assertTrue(world.expectPools(PoolsCommand.Refuse.class).answer().hint().contains("smaller size"));
     }
 
     @Test
@@ -167,7 +177,7 @@ class CapacityTest {
         world.database.tell(new Database.Scale(Profile.L3, world.replies.getRef()));
         world.generation.expectMessage(GenerationCommand.ShareHot.INSTANCE);
         for (int minute = 0; minute < 30; minute++) {
-            world.report(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.report(new GenerationEvent.AwaitsRoom(3, REASON, false));
             world.timePasses(Duration.ofMinutes(1));
         }
         assertTrue(world.expectWritten(DatabaseEvent.HandoffPostponed.class)
@@ -176,7 +186,7 @@ class CapacityTest {
         assertEquals(1, count(DatabaseEvent.HandoffPostponed.class));
 
         world.hasRoomElsewhere.set(true);
-        world.say(new GenerationEvent.AwaitsRoom(3, REASON));
+        world.say(new GenerationEvent.AwaitsRoom(3, REASON, false));
 
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
         world.timePassesUntilItActs(Duration.ofMillis(100));
@@ -192,7 +202,7 @@ class CapacityTest {
         world.generation.expectMessage(GenerationCommand.ShareHot.INSTANCE);
 
         for (int second = 0; second < 70; second++) {
-            world.say(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.say(new GenerationEvent.AwaitsRoom(3, REASON, false));
             world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
             world.timePasses(Duration.ofSeconds(1));
         }
@@ -207,14 +217,14 @@ class CapacityTest {
         Database.Move move = new Database.Move(MoveKind.ACTOR, 0, false, node.getRef());
         for (int second = 0; second < 6; second++) {
             world.deliver(move);
-            world.report(new GenerationEvent.AwaitsRoom(3, REASON));
+            world.report(new GenerationEvent.AwaitsRoom(3, REASON, false));
             world.timePasses(Duration.ofSeconds(1));
         }
         node.expectNoMessage(Duration.ZERO);
 
         world.deliver(move);
 
-        node.expectMessage(new Database.Movable(world.id, 0, true));
+        node.expectMessage(new Database.Movable(world.id, 0, true, true));
     }
 
     @Test

@@ -193,6 +193,15 @@ class CapacityIT {
         assertTrue(field(refused.getFirst(), "last_error").contains("free memory"));
         assertGrowthIsPostponed(book("large"));
         assertHealthReportsAFullCluster();
+        assertDrainWaitsForRoom();
+        for (String node : books.keySet()) {
+            assertFalse(Files.readString(directory.resolve(node + "/logs/spg99.log"))
+                    .contains("exited unexpectedly"));
+        }
+        String crashed = busy.keySet().iterator().next();
+        try (Connection session = Objects.requireNonNull(busy.remove(crashed))) {
+            assertCrashedWriterKeepsItsRoom(crashed, session, refused);
+        }
 
         for (Connection connection : busy.values()) {
             connection.commit();
@@ -214,8 +223,6 @@ class CapacityIT {
         }
         for (String node : books.keySet()) {
             assertUndisturbed(node);
-            assertFalse(Files.readString(directory.resolve(node + "/logs/spg99.log"))
-                    .contains("exited unexpectedly"));
         }
     }
 
@@ -234,6 +241,40 @@ class CapacityIT {
                     assertEquals("large", room.path("largest_node").asText());
                     assertEquals("no", room.path("survives_largest_node").asText(), room::toString);
                 });
+    }
+
+    private void assertDrainWaitsForRoom() {
+        assertEquals(202, api.post("/v2/nodes/large/drain", "").status());
+        await(
+                "the drain names the cause",
+                () -> api.get("/v2/nodes")
+                        .body()
+                        .toString()
+                        .contains("has memory for its databases, for example " + TENANT + "/"));
+        assertEquals(202, api.post("/v2/nodes/large/undrain", "").status());
+    }
+
+    private void assertCrashedWriterKeepsItsRoom(String database, Connection session, List<String> others)
+            throws Exception {
+        ProcessHandle postmaster = ProcessHandle.of(FirstColumn.number(session, "SELECT pg_backend_pid()"))
+                .flatMap(ProcessHandle::parent)
+                .orElseThrow();
+        Future<?> waiting = clients.submit(() -> atOnce(others.subList(0, 4), this::query));
+        await(
+                "wakes wait",
+                () -> waiting.isDone()
+                        || api.get("/v2/nodes")
+                                        .body()
+                                        .path("room")
+                                        .path("waiting_wakes")
+                                        .asInt()
+                                > 0);
+
+        postmaster.destroyForcibly();
+
+        await("the writer is replaced", () -> field(database, "generation").matches("[3-9]"));
+        assertEquals(SERVED, outcome(database, this::query));
+        waiting.get();
     }
 
     private void assertGrowthIsPostponed(String database) {

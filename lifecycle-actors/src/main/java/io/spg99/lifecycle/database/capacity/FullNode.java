@@ -97,6 +97,12 @@ public final class FullNode {
         int generation = wanted.generation();
         if (database.scaleState() == ScaleState.STEADY) {
             moved = computes.claimRoomElsewhere(database, generation, wanted.bytes()) ? generation : 0;
+            if (moved == generation) {
+                actor.log()
+                        .info(
+                                "the servers of its node have outgrown the node's memory, so generation={} moves",
+                                generation);
+            }
         }
         if (moved == generation) {
             moving.onMove(

@@ -20,8 +20,8 @@ import java.util.Optional;
  */
 public final class RoomWait {
 
-    /** @param reason why it has no room; present once it is killed */
-    private record Waiting(int generation, Instant since, Optional<String> reason, boolean refused) {}
+    /** @param last the report after which the generation was killed */
+    private record Waiting(int generation, Instant since, Optional<GenerationEvent.AwaitsRoom> last, boolean refused) {}
 
     private final DatabaseContext actor;
     private final Computes computes;
@@ -55,11 +55,12 @@ public final class RoomWait {
         Instant now = actor.now();
         int generation = event.generation();
         Instant since = of(generation).map(Waiting::since).orElse(now);
-        boolean refused = !now.isBefore(boot.wantedSince().plus(timeout()));
-        boolean leaves = !now.isBefore(since.plus(CandidateRoom.PATIENCE))
-                && (refused || computes.claimRoomElsewhere(database, generation, 0));
-        waiting = Optional.of(
-                new Waiting(generation, since, Optional.of(event.reason()).filter(any -> leaves), refused));
+        boolean late = !now.isBefore(boot.wantedSince().plus(timeout()));
+        boolean patient = now.isBefore(since.plus(CandidateRoom.PATIENCE)) && !event.tooLarge();
+        boolean moves = !patient && !late && computes.claimRoomElsewhere(database, generation, 0);
+        boolean refused = !patient && !moves && (late || event.tooLarge());
+        boolean leaves = moves || refused;
+        waiting = Optional.of(new Waiting(generation, since, Optional.of(event).filter(any -> leaves), refused));
         if (leaves) {
             boot.kill(event.reason());
         }
@@ -68,21 +69,21 @@ public final class RoomWait {
     /** Returns the next step if the starting writer has ended because this class killed it. */
     public Optional<Step.Go> onEnded(Existing database) {
         return of(database.generation())
-                .flatMap(ended -> ended.reason()
-                        .map(reason -> ended.refused()
-                                ? refuse(database, reason)
+                .flatMap(ended -> ended.last()
+                        .map(last -> ended.refused()
+                                ? refuse(database, last)
                                 : boot.startAgain(database, "another node has memory for it")));
     }
 
-    private Step.Go refuse(Existing database, String reason) {
+    private Step.Go refuse(Existing database, GenerationEvent.AwaitsRoom last) {
         boot.forget();
         demand.clearInterrupted();
         actor.services().relocation().countRefusal();
-        String refusal = "the wake was refused, because " + reason;
+        String refusal = "the wake was refused, because " + last.reason();
         return Step.go(
                 refusal,
                 state -> {
-                    pools.refuseForLackOfRoom(state, reason);
+                    pools.refuseForLackOfRoom(state, last);
                     stopping.onStopped();
                 },
                 stopping.generationEnded(database, false, refusal));

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.children;
 
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
 import io.spg99.gateway.pool.FreezeEvent;
@@ -156,11 +157,15 @@ public final class PoolsChild {
     }
 
     /** Refuses the clients that wait now. Later clients try another wake. */
-    public void refuseForLackOfRoom(Existing database, String reason) {
-        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
-                "53000",
-                "database \"" + database.spec().name() + "\" cannot wake, because " + reason,
-                "Try again later. The operator can add a compute node; 'spg99 nodes' shows the room that is left.")));
+    public void refuseForLackOfRoom(Existing database, GenerationEvent.AwaitsRoom cause) {
+        tell(
+                new PoolsCommand.Refuse(
+                        new LeaseEvent.Refused(
+                                "53000",
+                                "database \"" + database.spec().name() + "\" cannot wake, because " + cause.reason(),
+                                cause.tooLarge()
+                                        ? "Choose a smaller size with 'spg99 db scale', or ask the operator for a larger compute node."
+                                        : "Try again later. The operator can add a compute node; 'spg99 nodes' shows the room that is left.")));
         tell(PoolsCommand.Admit.INSTANCE);
     }
 

@@ -57,7 +57,7 @@ public final class Moving {
             actor.tellSelf(Proceed.INSTANCE);
             if (handoff.lacksRoom()) {
                 // A drain would otherwise stop the database after a while, and it could not wake anywhere.
-                move.replyTo().tell(new Movable(actor.id(), move.generation(), true));
+                move.replyTo().tell(new Movable(actor.id(), move.generation(), true, true));
                 return;
             }
         }

@@ -68,9 +68,11 @@ public final class PgReplicationConnection implements ReplicationConnection {
         PGProperty.SOCKET_TIMEOUT.set(properties, seconds(target.silence()));
         PGProperty.SOCKET_FACTORY.set(properties, TappedSocketFactory.class.getName());
         String host = target.host().contains(":") ? "[" + target.host() + "]" : target.host();
+        // PgJDBC remembers every address for good, and each generation has a new port. A Unix socket needs no address.
+        String address = unixSocket.isPresent() ? "localhost" : host + ":" + target.port();
         String where = "host=" + target.host() + " port=" + target.port();
         try {
-            Connection opened = DRIVER.connect("jdbc:postgresql://" + host + ":" + target.port() + "/wal", properties);
+            Connection opened = DRIVER.connect("jdbc:postgresql://" + address + "/wal", properties);
             Socket socket = TappedSocketFactory.take();
             if (opened == null || socket == null) {
                 throw new ReplicationException("PgJDBC made no connection: " + where);

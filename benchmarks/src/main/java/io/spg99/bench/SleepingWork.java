@@ -24,7 +24,11 @@ import java.util.function.Function;
  */
 record SleepingWork(int few, int many, int wakes) {
 
-    private static final String LIST_OF_ALL = "/v2/dbs?limit=50&sort=tenant";
+    private static final String LIST_OF_ALL = "/v2/dbs?limit=50";
+    /** What the Console asks before it shows its first page. Its files are the same for any number of databases. */
+    private static final List<String> FIRST_PAGE =
+            List.of("/v2/keys/current", "/v2/profiles", "/v2/dbs?search=&sort=tenant&limit=50&offset=0");
+
     private static final int LISTS = 50;
     private static final Duration AFTER_A_WAKE = Duration.ofMillis(200);
 
@@ -43,6 +47,7 @@ record SleepingWork(int few, int many, int wakes) {
         private final Samples wakeTimes = new Samples();
         private final Samples tenantLists = new Samples();
         private final Samples wholeLists = new Samples();
+        private final Samples firstPages = new Samples();
         private DevProcess dev;
         private ApiClient api;
         private Fleet fleet;
@@ -93,6 +98,17 @@ record SleepingWork(int few, int many, int wakes) {
             return Duration.ofNanos(System.nanoTime() - begin);
         }
 
+        Duration firstPage() {
+            long begin = System.nanoTime();
+            for (String path : FIRST_PAGE) {
+                ApiClient.Answer answer = api.get(path);
+                if (answer.status() != 200) {
+                    throw new IllegalStateException("a request of the Console has failed: " + answer);
+                }
+            }
+            return Duration.ofNanos(System.nanoTime() - begin);
+        }
+
         long listed() {
             return api.get(LIST_OF_ALL).body().path("total").asLong();
         }
@@ -125,6 +141,7 @@ record SleepingWork(int few, int many, int wakes) {
             print("wake, median ms", both, platform -> platform.wakeTimes);
             print("list of one tenant, median ms", both, platform -> platform.tenantLists);
             print("list of all tenants, median ms", both, platform -> platform.wholeLists);
+            print("Console's first page, median ms", both, platform -> platform.firstPages);
         }
     }
 
@@ -173,9 +190,11 @@ record SleepingWork(int few, int many, int wakes) {
                 Duration tenant = platform.list(
                         "/v2/tenants/" + platform.fleet.members().getFirst().tenant() + "/dbs?limit=50");
                 Duration all = platform.list(LIST_OF_ALL);
+                Duration firstPage = platform.firstPage();
                 if (round >= 0) {
                     platform.tenantLists.add(tenant);
                     platform.wholeLists.add(all);
+                    platform.firstPages.add(firstPage);
                 }
             }
         }

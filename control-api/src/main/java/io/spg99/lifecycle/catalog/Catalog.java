@@ -142,6 +142,11 @@ public final class Catalog implements AutoCloseable {
         });
     }
 
+    /** For tests that read the statistics of the catalog's own connections. */
+    Sql sql() {
+        return sql;
+    }
+
     public Tenants tenants() {
         return tenants;
     }

@@ -25,16 +25,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.apache.pekko.Done;
 
 /** The catalog's table of databases, with their tenants and their last reported state. */
 public final class DatabaseRows implements DatabaseCatalog {
 
-    static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, t.deleting, d.name"
-            + " FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id ";
+    /** With a join, the planner would read all tenants for one page of databases. */
+    static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, d.name,"
+            + " (SELECT deleting FROM catalog.tenant WHERE id = d.tenant_id) AS deleting FROM catalog.database d ";
 
     private final Sql sql;
     private final Clock clock;
@@ -229,39 +230,34 @@ public final class DatabaseRows implements DatabaseCatalog {
             Optional<ApiKey> branchKey,
             int limit,
             long offset) {
-        String filter = """
-                WHERE d.tenant_id = ? AND d.name IS NOT NULL AND (?::text IS NULL OR %s = ?) AND (?::text IS NULL OR ? IN (
-                    coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
-                    coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}')))
-                AND (?::text IS NULL OR d.id IN (
-                    SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?))""".formatted(ImportRows.SHOWN_STATE);
-        String keyName = branchKey.map(ApiKey::name).orElse(null);
-        String keyParent =
-                branchKey.flatMap(ApiKey::parent).map(ApiKey.Parent::id).orElse(null);
-        String word = state.map(Lifecycle::word).orElse(null);
-        return sql.transaction(connection -> {
-            try (PreparedStatement count =
-                            connection.prepareStatement("SELECT count(*) FROM catalog.database d " + filter);
-                    PreparedStatement select = connection.prepareStatement(
-                            SELECT + filter + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?")) {
-                for (PreparedStatement statement : List.of(count, select)) {
-                    statement.setString(1, tenantId);
-                    statement.setString(2, word);
-                    statement.setString(3, word);
-                    statement.setString(4, parent.orElse(null));
-                    statement.setString(5, parent.orElse(null));
-                    statement.setString(6, keyName);
-                    statement.setString(7, keyName);
-                    statement.setString(8, keyParent);
-                }
-                select.setInt(9, limit);
-                select.setLong(10, offset);
-                try (ResultSet total = count.executeQuery()) {
-                    total.next();
-                    return new Page<>(rows(select), total.getLong(1));
-                }
-            }
-        });
+        StringBuilder where = new StringBuilder("WHERE d.tenant_id = ? AND d.name IS NOT NULL");
+        List<Object> values = new ArrayList<>(List.of(tenantId));
+        BiConsumer<String, List<String>> require = (condition, given) -> {
+            where.append(" AND ").append(condition);
+            values.addAll(given);
+        };
+        state.ifPresent(wanted -> require.accept(ImportRows.hasState(wanted), List.of(wanted.word())));
+        parent.ifPresent(wanted -> require.accept("""
+                ? IN (coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
+                      coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}'))""", List.of(wanted)));
+        branchKey.ifPresent(key -> require.accept(
+                "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
+                List.of(key.name(), key.parent().map(ApiKey.Parent::id).orElse(""))));
+        boolean all = values.size() == 1;
+        return sql.transaction(connection -> new Page<>(
+                Queries.query(
+                        connection,
+                        SELECT + where + " ORDER BY d.created_at, d.id LIMIT " + limit + " OFFSET " + offset,
+                        DatabaseRows::row,
+                        values.toArray()),
+                all
+                        ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
+                        : Queries.query(
+                                        connection,
+                                        "SELECT count(*) FROM catalog.database d " + where,
+                                        row -> row.getLong(1),
+                                        values.toArray())
+                                .getFirst()));
     }
 
     /** The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id. */
@@ -301,18 +297,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
     public CompletionStage<Set<String>> builds() {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("""
-                            SELECT DISTINCT view ->> 'postgres_build' FROM catalog.database
-                            WHERE view ->> 'postgres_build' IS NOT NULL AND state <> 'deleting'""");
-                    ResultSet rows = select.executeQuery()) {
-                Set<String> builds = new TreeSet<>();
-                while (rows.next()) {
-                    builds.add(rows.getString(1));
-                }
-                return builds;
-            }
-        });
+        return sql.transaction(connection -> Tallies.byBuild(connection).keySet());
     }
 
     /** Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
@@ -320,9 +305,11 @@ public final class DatabaseRows implements DatabaseCatalog {
      */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
         return sql.transaction(connection -> {
+            // The planner has no statistics for the conditions of the partial indexes, and expects most rows to match.
+            Queries.update(connection, "SET LOCAL enable_seqscan = off");
             try (PreparedStatement select = connection.prepareStatement(SELECT + """
-                    WHERE d.id > ? AND d.id IN (
-                        SELECT id FROM catalog.database WHERE state NOT IN ('stopped', 'error') AND name IS NOT NULL
+                    WHERE d.id > ? AND d.id = ANY (ARRAY(
+                        SELECT id FROM catalog.database WHERE state <> 'stopped' AND state <> 'error' AND name IS NOT NULL
                         UNION ALL
                         SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
                         UNION ALL
@@ -333,7 +320,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                         SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
                         UNION ALL
                         SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
-                        WHERE going.deleting AND own.name IS NOT NULL)
+                        WHERE going.deleting AND own.name IS NOT NULL))
                     ORDER BY d.id LIMIT ?""")) {
                 select.setString(1, afterId);
                 // Times in a view are ISO 8601 in UTC, so they sort as text to the second.

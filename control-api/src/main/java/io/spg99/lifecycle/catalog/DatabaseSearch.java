@@ -17,10 +17,13 @@ import java.util.concurrent.CompletionStage;
 /** The databases of all tenants in one list, found by a part of their names. */
 public final class DatabaseSearch {
 
-    /** What the list can be ordered by. */
+    /** Unlike the tenant's own row, this can be in an index of the databases. */
+    private static final String TENANT_NAME = "(d.spec ->> 'tenant')";
+
+    /** What the list can be ordered by. Only the names and the age have indexes, because each index slows a wake. */
     public enum Order {
         NAME("d.name"),
-        TENANT("t.name"),
+        TENANT(TENANT_NAME),
         STATE(ImportRows.SHOWN_STATE),
         PROFILE("d.view ->> 'current_profile'"),
         LAST_USED_AT("(d.view ->> 'last_used_at')::timestamptz"),
@@ -74,7 +77,7 @@ public final class DatabaseSearch {
             Filter filter = new Filter();
             question.tenantId().ifPresent(tenant -> filter.add("d.tenant_id = ?", tenant));
             if (!question.text().isEmpty()) {
-                filter.add("strpos(lower(t.name || '/' || d.name), lower(?)) > 0", question.text());
+                filter.add("strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0", question.text());
             }
             return filter;
         }
@@ -97,8 +100,6 @@ public final class DatabaseSearch {
         }
     }
 
-    private static final String TENANT = " JOIN catalog.tenant t ON t.id = d.tenant_id";
-
     private final Sql sql;
 
     DatabaseSearch(Sql sql) {
@@ -112,12 +113,11 @@ public final class DatabaseSearch {
     /** Sorts nothing but ids: the rows themselves are wide, and only some are wanted. */
     private static List<DatabaseRow> rows(Connection connection, Question question) throws SQLException {
         Filter filter = Filter.of(question);
-        question.state().ifPresent(state -> filter.add(ImportRows.SHOWN_STATE + " = ?", state.word()));
-        String order = " ORDER BY " + question.order().expression + (question.descending() ? " DESC" : " ASC")
-                + " NULLS LAST, t.name, d.name, d.id";
+        question.state().ifPresent(state -> filter.add(ImportRows.hasState(state), state.word()));
+        String order = " ORDER BY " + order(question);
         try (PreparedStatement select = connection.prepareStatement(
-                DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.database d" + TENANT
-                        + filter.where() + order + " LIMIT ? OFFSET ?))" + order)) {
+                DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.database d" + filter.where()
+                        + order + " LIMIT ? OFFSET ?))" + order)) {
             int next = filter.set(select);
             select.setInt(next, question.limit());
             select.setLong(next + 1, question.offset());
@@ -125,16 +125,41 @@ public final class DatabaseSearch {
         }
     }
 
+    /** An index serves a descending order only without {@code NULLS LAST}. */
+    private static String order(Question question) {
+        String direction = question.descending() ? " DESC" : "";
+        String tenant = question.tenantId().isPresent() ? "" : TENANT_NAME + ", ";
+        return switch (question.order()) {
+            case NAME -> "d.name" + direction + (tenant.isEmpty() ? "" : ", " + TENANT_NAME);
+            case TENANT -> (tenant.isEmpty() ? "" : TENANT_NAME + direction + ", ") + "d.name";
+            case CREATED_AT -> "d.created_at" + direction + ", " + tenant + "d.name";
+            case STATE, PROFILE, LAST_USED_AT, ACTIVE_CONNECTIONS, STORAGE_BYTES ->
+                question.order().expression + direction + " NULLS LAST, " + tenant + "d.name";
+        };
+    }
+
+    /** Without a search, the stopped databases are not counted: they are what is left of the tally. */
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
         Filter filter = Filter.of(question);
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT " + ImportRows.SHOWN_STATE + ", count(*) FROM catalog.database d"
-                        + (question.text().isEmpty() ? "" : TENANT) + filter.where() + " GROUP BY 1")) {
-            filter.set(select);
+        String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount FROM catalog.database d"
+                + filter.where();
+        boolean all = question.text().isEmpty();
+        String text =
+                all ? """
+                WITH counted AS (%s AND %s GROUP BY 1)
+                SELECT * FROM counted
+                UNION ALL SELECT 'stopped', %s - coalesce(sum(amount), 0) FROM counted""".formatted(counted, ImportRows.MAY_NOT_BE_STOPPED, Tallies.AMOUNT) : counted + " GROUP BY 1";
+        try (PreparedStatement select = connection.prepareStatement(text)) {
+            int next = filter.set(select);
+            if (all) {
+                select.setString(next, Tallies.databases(question.tenantId()));
+            }
             SortedMap<String, Long> states = new TreeMap<>();
             try (ResultSet rows = select.executeQuery()) {
                 while (rows.next()) {
-                    states.put(rows.getString(1), rows.getLong(2));
+                    if (rows.getLong(2) > 0) {
+                        states.merge(rows.getString(1), rows.getLong(2), Long::sum);
+                    }
                 }
             }
             return states;

@@ -58,22 +58,16 @@ public final class GroupRows {
     /** Returns the number of databases in each group that has any. */
     public CompletionStage<Map<SafekeeperGroup, Long>> counts() {
         return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                            "SELECT " + GROUP + ", count(*) FROM catalog.database d GROUP BY 1");
-                    ResultSet rows = select.executeQuery()) {
-                Map<SafekeeperGroup, Long> counts = new TreeMap<>();
-                while (rows.next()) {
-                    counts.put(new SafekeeperGroup(rows.getInt(1)), rows.getLong(2));
-                }
-                return counts;
-            }
+            Map<SafekeeperGroup, Long> counts = new TreeMap<>();
+            Tallies.byGroup(connection)
+                    .forEach((number, count) -> counts.put(new SafekeeperGroup(Integer.parseInt(number)), count));
+            return counts;
         });
     }
 
     /** Returns the number of databases in the group. */
     public CompletionStage<Long> count(SafekeeperGroup group) {
-        return sql.transaction(
-                connection -> countRows(connection, "catalog.database d WHERE " + GROUP + " = ?", group));
+        return counts().thenApply(counts -> counts.getOrDefault(group, 0L));
     }
 
     private static long countRows(Connection connection, String from, SafekeeperGroup group) throws SQLException {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.lifecycle.database.Lifecycle;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -26,6 +27,11 @@ public final class ImportRows {
     static final String SHOWN_STATE =
             "CASE WHEN d.state <> 'deleting' AND " + IS_MARKED + " THEN 'creating' ELSE d.state END";
 
+    /** Narrows {@code d} to the few rows whose shown state can be another than {@code stopped}. */
+    static final String MAY_NOT_BE_STOPPED = """
+            d.id = ANY (ARRAY(SELECT id FROM catalog.database WHERE state <> 'stopped' AND name IS NOT NULL
+                              UNION ALL SELECT database_id FROM catalog.unfinished_import))""";
+
     /** A running import reports every few seconds. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
@@ -45,6 +51,11 @@ public final class ImportRows {
         this.sql = sql;
         this.clock = clock;
         this.logins = logins;
+    }
+
+    /** Returns a condition that {@code d} is shown with this state. Its one parameter is the state's word. */
+    static String hasState(Lifecycle state) {
+        return SHOWN_STATE + " = ?" + (state == Lifecycle.STOPPED ? "" : " AND " + MAY_NOT_BE_STOPPED);
     }
 
     static void begin(Connection connection, String databaseId, String source, Instant now) throws SQLException {

@@ -35,6 +35,9 @@ public final class IntegrityRows {
     /** A node must renew its claims well within this time. */
     public static final Duration CLAIM = Duration.ofMinutes(2);
 
+    /** The most by which the commit of a new database can follow its {@code created_at}, with clocks that differ. */
+    private static final Duration LATE_COMMITS = Duration.ofMinutes(10);
+
     /** The control nodes of earlier releases keep their requests in {@code integrity.requested}. */
     private static final String COLUMNS = """
             SELECT i.*, coalesce(t.name, 'spg99') AS tenant, coalesce(d.name, 'spg99') AS name,
@@ -50,6 +53,20 @@ public final class IntegrityRows {
     /** Nobody can repair a deleted database, so it is neither scrubbed nor reported. */
     private static final String NOT_HIDDEN = "(d.id IS NULL OR d.name IS NOT NULL)";
 
+    /** The earliest of: the oldest check, and the oldest unchecked database with a row, without one, or the system's. */
+    private static final String UNCHECKED_SINCE = """
+            SELECT least(
+                (SELECT checked_at FROM catalog.integrity i WHERE checked_at IS NOT NULL
+                     AND (listed_id IS NULL OR (SELECT name IS NOT NULL FROM catalog.database WHERE id = i.listed_id))
+                 ORDER BY checked_at LIMIT 1),
+                (SELECT min((SELECT created_at FROM catalog.database WHERE id = i.listed_id AND name IS NOT NULL))
+                 FROM catalog.integrity i WHERE checked_at IS NULL),
+                (SELECT created_at FROM catalog.database d WHERE created_at > ? AND name IS NOT NULL
+                     AND (SELECT true FROM catalog.integrity WHERE database_id = d.id) IS NULL
+                 ORDER BY created_at LIMIT 1),
+                (SELECT min(created_at) FROM catalog.account
+                 WHERE (SELECT checked_at FROM catalog.integrity WHERE database_id = 'system') IS NULL))""";
+
     /** Selects the record of a claim. */
     private static final String OF_CLAIM =
             " WHERE state = 'running' AND database_id = ? AND kind = ? AND started_at = ?";
@@ -59,6 +76,9 @@ public final class IntegrityRows {
 
     private final Sql sql;
     private final Clock clock;
+    /** Every database that was created up to this time has a row in {@code catalog.integrity}. */
+    private volatile Instant scheduledUpTo = Instant.EPOCH;
+
     private volatile Runnable onRequest = () -> {};
 
     IntegrityRows(Sql sql, Clock clock) {
@@ -79,7 +99,7 @@ public final class IntegrityRows {
                     update(connection, """
                             INSERT INTO catalog.integrity AS i (database_id, due_at)
                             SELECT id, ? FROM (SELECT ?::text AS id) wanted
-                            WHERE id = 'system' OR id IN (SELECT id FROM catalog.database)
+                            WHERE id = 'system' OR (SELECT true FROM catalog.database d WHERE d.id = wanted.id)
                             ON CONFLICT (database_id) DO UPDATE SET due_at = i.due_at""", now.plus(CLAIM), database.databaseId());
                     begin(connection, database.databaseId(), mode, now);
                     return find(connection, database);
@@ -182,14 +202,15 @@ public final class IntegrityRows {
     /** Claims the database that has been due for longest. A database is first due one interval after its creation. */
     public CompletionStage<Optional<Claim>> claimDue(Duration interval) {
         Instant now = now();
-        return sql.transaction(connection -> {
+        Instant dueIfBefore = now.minus(interval);
+        CompletionStage<Optional<Claim>> claimed = sql.transaction(connection -> {
             update(connection, """
                     INSERT INTO catalog.integrity (database_id, due_at)
                     SELECT id, created_at + ? * interval '1 ms'
-                    FROM (SELECT id, created_at FROM catalog.database WHERE name IS NOT NULL
+                    FROM (SELECT id, created_at FROM catalog.database WHERE created_at > ?
                           UNION ALL SELECT 'system', created_at FROM catalog.account) listed
-                    WHERE created_at <= ? AND NOT EXISTS (SELECT FROM catalog.integrity WHERE database_id = id)
-                    ON CONFLICT DO NOTHING""", interval.toMillis(), now.minus(interval));
+                    WHERE created_at <= ? AND (SELECT true FROM catalog.integrity WHERE database_id = id) IS NULL
+                    ON CONFLICT DO NOTHING""", interval.toMillis(), scheduledUpTo, dueIfBefore);
             return claim(
                     connection,
                     query(
@@ -198,6 +219,10 @@ public final class IntegrityRows {
                                     + " AND due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
                             row -> new Claim(owner(row), Mode.SCRUB, now, now),
                             now));
+        });
+        return claimed.thenApply(claim -> {
+            scheduledUpTo = dueIfBefore.minus(LATE_COMMITS);
+            return claim;
         });
     }
 
@@ -287,12 +312,9 @@ public final class IntegrityRows {
     public CompletionStage<Duration> longestUnchecked() {
         return sql.transaction(connection -> query(
                         connection,
-                        """
-                SELECT min(coalesce(i.checked_at, listed.created_at))
-                FROM (SELECT id, created_at FROM catalog.database WHERE name IS NOT NULL
-                          UNION ALL SELECT 'system', created_at FROM catalog.account) listed
-                LEFT JOIN catalog.integrity i ON i.database_id = listed.id""",
-                        row -> Duration.between(row.getTimestamp(1).toInstant(), now()))
+                        UNCHECKED_SINCE,
+                        row -> Duration.between(row.getTimestamp(1).toInstant(), now()),
+                        scheduledUpTo)
                 .getFirst());
     }
 

@@ -94,6 +94,8 @@ final class Migrations {
                     statement.execute(script("hidden-names.sql").formatted("tenant"));
                     statement.execute(script("hidden-names.sql").formatted("database"));
                     statement.execute(script("deleted.sql"));
+                    statement.execute(script("tallies.sql"));
+                    statement.execute(script("tenant-tally.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -32,18 +32,18 @@ import org.jspecify.annotations.Nullable;
 final class TenantLogins {
 
     /**
-     * A tenant with all of its databases, or else a role with the one it is in. Roles of several tenants may have one name: written with
+     * A tenant with the database that the login names, or else a role with the one it is in. Roles of several tenants may have one name: written with
      * the tenant's, "reader.tnt_...", each is meant alone; without it, the oldest in a database of that name.
      * A branch's own verifier is read only for the database that the login names.
      */
-    private static final String SELECT = """
+    private static final String TEMPLATE = """
             (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier,
                     (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
                     EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
                     d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
                     EXISTS (SELECT FROM catalog.login WHERE database_id = d.id),
                     EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
-             FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id AND d.name IS NOT NULL
+             FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id AND %2$s
              LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
              WHERE t.pg_user = ? AND NOT t.deleting)
             UNION ALL
@@ -60,7 +60,12 @@ final class TenantLogins {
              WHERE (l.valid_until IS NULL OR l.valid_until > now()) AND NOT %1$s
              ORDER BY t.pg_user = asked.tenant DESC, l.created_at, d.id
              LIMIT 1)
-            ORDER BY tenant DESC""".formatted(KeyBranches.IS_OUTDATED);
+            ORDER BY tenant DESC""";
+
+    private static final String WITH_ONE = TEMPLATE.formatted(KeyBranches.IS_OUTDATED, "d.name = ?");
+
+    /** For the empty name, which means all databases of the tenant. */
+    private static final String WITH_ALL = TEMPLATE.formatted(KeyBranches.IS_OUTDATED, "d.name <> ?");
 
     private record Login(String user, String database) {}
 
@@ -198,13 +203,15 @@ final class TenantLogins {
         String user = login.user();
         int dot = user.lastIndexOf('.');
         return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(SELECT)) {
+            try (PreparedStatement select =
+                    connection.prepareStatement(login.database().isEmpty() ? WITH_ALL : WITH_ONE)) {
                 select.setString(1, login.database());
-                select.setString(2, user);
-                select.setString(3, user.substring(0, Math.max(0, dot)));
-                select.setString(4, user.substring(dot + 1));
-                select.setString(5, login.database());
-                select.setString(6, user);
+                select.setString(2, login.database());
+                select.setString(3, user);
+                select.setString(4, user.substring(0, Math.max(0, dot)));
+                select.setString(5, user.substring(dot + 1));
+                select.setString(6, login.database());
+                select.setString(7, user);
                 try (ResultSet rows = select.executeQuery()) {
                     return tenant(rows, login);
                 }

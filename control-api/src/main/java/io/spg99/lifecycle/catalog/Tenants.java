@@ -74,28 +74,18 @@ public final class Tenants {
      * @param only id of the one that may be seen; empty for all
      */
     public CompletionStage<Page<Tenant>> list(Optional<String> only, int limit, long offset) {
-        String filter = " FROM catalog.tenant WHERE name IS NOT NULL AND (?::text IS NULL OR id = ?)";
-        return sql.transaction(connection -> {
-            try (PreparedStatement count = connection.prepareStatement("SELECT count(*)" + filter);
-                    PreparedStatement select = connection.prepareStatement(
-                            "SELECT " + COLUMNS + filter + " ORDER BY created_at, id LIMIT ? OFFSET ?")) {
-                for (PreparedStatement statement : List.of(count, select)) {
-                    statement.setString(1, only.orElse(null));
-                    statement.setString(2, only.orElse(null));
-                }
-                select.setInt(3, limit);
-                select.setLong(4, offset);
-                List<Tenant> tenants = new ArrayList<>();
-                try (ResultSet total = count.executeQuery();
-                        ResultSet rows = select.executeQuery()) {
-                    total.next();
-                    while (rows.next()) {
-                        tenants.add(tenant(rows));
-                    }
-                    return new Page<>(tenants, total.getLong(1));
-                }
-            }
-        });
+        String from = " FROM catalog.tenant WHERE name IS NOT NULL" + (only.isPresent() ? " AND id = ?" : "");
+        Object[] values = only.stream().toArray();
+        return sql.transaction(connection -> new Page<>(
+                Queries.query(
+                        connection,
+                        "SELECT " + COLUMNS + from + " ORDER BY created_at, id LIMIT " + limit + " OFFSET " + offset,
+                        Tenants::tenant,
+                        values),
+                only.isPresent()
+                        ? Queries.query(connection, "SELECT" + from, row -> true, values)
+                                .size()
+                        : Tallies.amount(connection, Tallies.TENANTS)));
     }
 
     /** By name, or else by id. */

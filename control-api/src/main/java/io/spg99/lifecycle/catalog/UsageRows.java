@@ -61,7 +61,7 @@ public final class UsageRows {
             SELECT now.id, ?, now.bytes, now.history
             FROM (SELECT id, coalesce((view ->> 'storage_bytes')::bigint, 0) AS bytes,
                          coalesce((view ->> 'history_bytes')::bigint, 0) AS history
-                  FROM catalog.database WHERE name IS NOT NULL) now
+                  FROM catalog.database WHERE name IS NOT NULL AND id = ANY (?::text[])) now
             LEFT JOIN LATERAL (SELECT u.stored_bytes, u.history_bytes FROM catalog.usage u
                 WHERE u.database_id = now.id AND u.stored_bytes IS NOT NULL ORDER BY u.hour DESC LIMIT 1) noted ON true
             WHERE (now.bytes, now.history) <> (coalesce(noted.stored_bytes, 0), coalesce(noted.history_bytes, 0))
@@ -146,10 +146,14 @@ public final class UsageRows {
         }
     }
 
+    /** It reads the views in a second statement, which sees every change whose mark the first has taken. */
     static void noteStored(Connection connection, Instant now) throws SQLException {
-        try (PreparedStatement note = connection.prepareStatement(NOTE_STORED)) {
-            note.setTimestamp(1, Timestamp.from(now.truncatedTo(ChronoUnit.HOURS)));
-            note.executeUpdate();
+        List<String> resized = Queries.query(
+                connection,
+                "DELETE FROM catalog.resized WHERE id IN (SELECT id FROM catalog.resized FOR UPDATE SKIP LOCKED) RETURNING id",
+                row -> row.getString(1));
+        if (!resized.isEmpty()) {
+            Queries.update(connection, NOTE_STORED, now.truncatedTo(ChronoUnit.HOURS), resized.toArray(String[]::new));
         }
     }
 

@@ -15,3 +15,14 @@ CREATE TABLE IF NOT EXISTS catalog.integrity (
     report         jsonb,
     error          text
 );
+
+-- The scrubber asks these questions twice a minute. CREATE INDEX IF NOT EXISTS would lock the table at every start.
+DO $$
+BEGIN
+    IF to_regclass('catalog.integrity_due') IS NULL THEN
+        CREATE INDEX integrity_due ON catalog.integrity (due_at);
+        CREATE INDEX integrity_checked ON catalog.integrity (checked_at);
+        CREATE INDEX integrity_damaged ON catalog.integrity (database_id) WHERE damaged > 0;
+        CREATE INDEX integrity_requested ON catalog.integrity (database_id) WHERE requested IS NOT NULL;
+    END IF;
+END $$;

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.http.TestApi.Answer;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -154,11 +155,11 @@ class DeletedDatabasesTest {
         assertFalse(ids(API, tenant + "/dbs").contains(id));
         assertFalse(ids(API, "/v2/dbs?limit=500").contains(id));
         assertEquals(
+                Map.of(),
+                get(CATALOG.directory().find(user, "shop")).orElseThrow().databases());
+        assertEquals(
                 Set.of("preview"),
-                get(CATALOG.directory().find(user, "shop"))
-                        .orElseThrow()
-                        .databases()
-                        .keySet());
+                get(CATALOG.directory().find(user)).orElseThrow().databases().keySet());
         assertEquals(Optional.empty(), get(CATALOG.siblings().withId(id)));
         assertRefused(409, API, "POST", tenant + "/dbs/preview/restore", "{'from':{}}", "was deleted");
         assertEquals(List.of(id), ids(API, tenant + "/dbs?deleted=true"));

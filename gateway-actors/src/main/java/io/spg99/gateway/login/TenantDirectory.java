@@ -21,8 +21,8 @@ public interface TenantDirectory {
     CompletionStage<Optional<Tenant>> find(String pgUser);
 
     /**
-     * The same for a user who wants a certain database: he may be a role there that the tenant has made, and no tenant himself.
-     * Then {@link Tenant#databases} has this one only.
+     * The same for a user who wants a certain database. The user may also be a role that the tenant has created there.
+     * {@link Tenant#databases} need not have any other database.
      */
     default CompletionStage<Optional<Tenant>> find(String user, String database) {
         return find(user);

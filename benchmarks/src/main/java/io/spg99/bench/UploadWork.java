@@ -132,6 +132,9 @@ final class UploadWork {
         System.out.printf(
                 "%s: %.0f MB of WAL, %d snapshots, %.0f MB uploaded, of which %.0f MB are WAL: ratio %.1f, and %.1f in the long run%n",
                 name, wal / 1e6, snapshots.size(), all / 1e6, archive / 1e6, (double) all / wal, ratio);
+        if (snapshots.isEmpty()) {
+            System.out.println(name + ": no snapshot was made; raise --seconds or --rate");
+        }
         return new Uploads(ratio, meanLag);
     }
 

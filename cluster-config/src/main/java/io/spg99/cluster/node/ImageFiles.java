@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.compute.generation.Trash;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -12,9 +13,15 @@ import java.util.Optional;
 public final class ImageFiles implements BaseFiles {
 
     private final BaseImages images;
+    private final Optional<Trash> trash;
 
     public ImageFiles(BaseImages images) {
+        this(images, Optional.empty());
+    }
+
+    ImageFiles(BaseImages images, Optional<Trash> trash) {
         this.images = images;
+        this.trash = trash;
     }
 
     @Override
@@ -26,6 +33,15 @@ public final class ImageFiles implements BaseFiles {
     @Override
     public void discard(String image, Path pgdata) throws IOException {
         images.discard(image, pgdata);
+    }
+
+    @Override
+    public void discardLater(String image, Path pgdata) throws IOException {
+        if (trash.isPresent()) {
+            trash.get().add(pgdata, moved -> discard(image, moved));
+        } else {
+            discard(image, pgdata);
+        }
     }
 
     @Override

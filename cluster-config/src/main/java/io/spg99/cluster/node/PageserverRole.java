@@ -8,6 +8,7 @@ import io.spg99.cluster.scrub.PageserverInspections;
 import io.spg99.cluster.system.SystemRecordCheck;
 import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.cluster.system.TimelineDeletion;
+import io.spg99.compute.generation.Trash;
 import io.spg99.compute.generation.WriterRules;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryService;
@@ -46,6 +47,9 @@ final class PageserverRole {
 
     private static final String PORT = "spg99.pageserver.port";
 
+    /** The directory of a seal can take gigabytes, so only a few may wait for their deletion. */
+    private static final int SEALS_IN_TRASH = 2;
+
     private PageserverRole() {}
 
     /** Waits until the node's storage is open. */
@@ -61,7 +65,10 @@ final class PageserverRole {
         // A local directory needs no second copy on the same disk.
         Optional<PageCache> cache =
                 ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
-        ImageFiles images = new ImageFiles(storage.images());
+        Trash trash = new Trash(node.settings().postgres().resolve("seal-trash"), SEALS_IN_TRASH);
+        node.resources().add(trash);
+        trash.resume();
+        ImageFiles images = new ImageFiles(storage.images(), Optional.of(trash));
         ObjectStore objects = cache.isPresent() ? cache.get() : storage.objects();
         TlsIdentity identity = node.pki().internal(TlsIdentity.PAGESERVER);
         Optional<ReadThroughLibrary> library =

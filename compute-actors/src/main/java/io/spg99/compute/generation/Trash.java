@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Deletes data directories in the background. A directory with thousands of tables takes many seconds to delete, and
  * the next generation must not wait for that. The class is thread-safe.
  */
-final class Trash implements AutoCloseable {
+public final class Trash implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Trash.class);
 
@@ -31,30 +31,38 @@ final class Trash implements AutoCloseable {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
     @FunctionalInterface
-    interface Deletion {
+    public interface Deletion {
         void delete(Path directory) throws IOException;
     }
 
     private final Path root;
 
     /** One thread leaves most of the disk's time to the servers. */
-    private final ThreadPoolExecutor deleter = new ThreadPoolExecutor(
-            1,
-            1,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(MAX_WAITING),
-            Thread.ofPlatform().name("trash").daemon().factory(),
-            (task, executor) -> task.run());
+    private final ThreadPoolExecutor deleter;
 
-    /** @param root a directory on the same file system as those that are deleted; it is created if missing */
     Trash(Path root) throws IOException {
+        this(root, MAX_WAITING);
+    }
+
+    /**
+     * @param root a directory on the same file system as those that are deleted; it is created if missing
+     * @param maxWaiting beyond this many waiting directories the caller deletes its own
+     */
+    public Trash(Path root, int maxWaiting) throws IOException {
         this.root = FileTree.makeOpen(root);
+        deleter = new ThreadPoolExecutor(
+                1,
+                1,
+                1,
+                TimeUnit.MINUTES,
+                new LinkedBlockingQueue<>(maxWaiting),
+                Thread.ofPlatform().name("trash").daemon().factory(),
+                (task, executor) -> task.run());
         deleter.allowCoreThreadTimeOut(true);
     }
 
     /** Renames {@code directory} now, so that its path is free, and runs {@code deletion} on it later. */
-    void add(Path directory, Deletion deletion) throws IOException {
+    public void add(Path directory, Deletion deletion) throws IOException {
         Path moved = root.resolve(UUID.randomUUID().toString());
         try {
             Files.move(directory, moved, StandardCopyOption.ATOMIC_MOVE);
@@ -67,7 +75,7 @@ final class Trash implements AutoCloseable {
     }
 
     /** Deletes, in the background, what an earlier run of the program left in the trash. */
-    void resume() throws IOException {
+    public void resume() throws IOException {
         List<Path> left;
         try (Stream<Path> children = Files.list(root)) {
             left = children.toList();

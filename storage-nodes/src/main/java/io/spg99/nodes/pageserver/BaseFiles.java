@@ -19,6 +19,11 @@ public interface BaseFiles {
     /** Takes back what {@link #materialize} made: afterwards {@code pgdata} does not exist. */
     void discard(String image, Path pgdata) throws IOException;
 
+    /** Like {@link #discard}, for a caller that somebody waits for. The files may be deleted in the background. */
+    default void discardLater(String image, Path pgdata) throws IOException {
+        discard(image, pgdata);
+    }
+
     /** The image's files, not to be changed. */
     Path files(String image) throws IOException;
 

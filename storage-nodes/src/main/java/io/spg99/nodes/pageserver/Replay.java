@@ -52,6 +52,7 @@ final class Replay implements AutoCloseable {
     private int generation;
 
     private boolean readsAhead;
+    private boolean discardsLater;
 
     /**
      * @param reader its manifest's timeline names the directories, and gets the new layers
@@ -224,6 +225,11 @@ final class Replay implements AutoCloseable {
         return manifest;
     }
 
+    /** Lets {@link #close} return before the files are deleted, which takes long if their blocks are scattered. */
+    void discardLater() {
+        discardsLater = true;
+    }
+
     @Override
     public void close() throws IOException {
         // Waiting for the killed processes must not end early because the replay was interrupted.
@@ -238,7 +244,11 @@ final class Replay implements AutoCloseable {
         } finally {
             try {
                 PostgresProcess.removeRemains(pgdata);
-                shared.images().discard(before.image(), pgdata);
+                if (discardsLater) {
+                    shared.images().discardLater(before.image(), pgdata);
+                } else {
+                    shared.images().discard(before.image(), pgdata);
+                }
             } finally {
                 if (interrupted) {
                     Thread.currentThread().interrupt();

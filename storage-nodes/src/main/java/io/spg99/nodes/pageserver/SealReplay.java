@@ -138,6 +138,10 @@ final class SealReplay {
             TimelineBase base = renew(replay.pgdata(), image);
             Manifest first = storeChanges(replay, base).withImage(newImage);
             times.ended("store");
+            // The files of a masked branch must be gone before it exists, because they had the original values.
+            if (preparation.isEmpty()) {
+                replay.discardLater();
+            }
             Sealed sealed = new Sealed(
                     newImage,
                     base,

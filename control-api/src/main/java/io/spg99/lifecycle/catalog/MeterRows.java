@@ -2,11 +2,11 @@ package io.spg99.lifecycle.catalog;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.MeterStore;
 import io.spg99.lifecycle.metrics.Resolution;
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.metrics.Sample;
 import io.spg99.lifecycle.model.Json;
 import java.sql.Connection;

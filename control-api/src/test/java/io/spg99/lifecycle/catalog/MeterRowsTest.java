@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.login.PoolMode;
-import io.spg99.lifecycle.database.RoutineCommits;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterStore;
 import io.spg99.lifecycle.metrics.Resolution;
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.metrics.Sample;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IdleTimeout;

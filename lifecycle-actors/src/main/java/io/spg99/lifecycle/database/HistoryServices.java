@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Optional;

@@ -23,6 +23,7 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.Copy;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.database.history;
 
-import io.spg99.lifecycle.database.RoutineCommits;
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.spg99.lifecycle.database.message;
 
-import io.spg99.lifecycle.database.RoutineCommits;
+import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Retained;

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.database.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.spg99.lifecycle.database.RoutineCommits.Answer;
+import io.spg99.lifecycle.metrics.RoutineCommits.Answer;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.database;
+package io.spg99.lifecycle.metrics;
 
 import java.util.concurrent.CompletionStage;
 

@@ -245,14 +245,14 @@ public final class DatabaseRows implements DatabaseCatalog {
                 List.of(key.name(), key.parent().map(ApiKey.Parent::id).orElse(""))));
         boolean all = values.size() == 1;
         return sql.transaction(connection -> new Page<>(
-                Queries.query(
+                Queries.queryPlannedEachTime(
                         connection,
                         SELECT + where + " ORDER BY d.created_at, d.id LIMIT " + limit + " OFFSET " + offset,
                         DatabaseRows::row,
                         values.toArray()),
                 all
                         ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
-                        : Queries.query(
+                        : Queries.queryPlannedEachTime(
                                         connection,
                                         "SELECT count(*) FROM catalog.database d " + where,
                                         row -> row.getLong(1),

@@ -115,7 +115,8 @@ public final class DatabaseSearch {
         Filter filter = Filter.of(question);
         question.state().ifPresent(state -> filter.add(ImportRows.hasState(state), state.word()));
         String order = " ORDER BY " + order(question);
-        try (PreparedStatement select = connection.prepareStatement(
+        try (PreparedStatement select = Queries.plannedEachTime(
+                connection,
                 DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.database d" + filter.where()
                         + order + " LIMIT ? OFFSET ?))" + order)) {
             int next = filter.set(select);
@@ -149,7 +150,7 @@ public final class DatabaseSearch {
                 WITH counted AS (%s AND %s GROUP BY 1)
                 SELECT * FROM counted
                 UNION ALL SELECT 'stopped', %s - coalesce(sum(amount), 0) FROM counted""".formatted(counted, ImportRows.MAY_NOT_BE_STOPPED, Tallies.AMOUNT) : counted + " GROUP BY 1";
-        try (PreparedStatement select = connection.prepareStatement(text)) {
+        try (PreparedStatement select = Queries.plannedEachTime(connection, text)) {
             int next = filter.set(select);
             if (all) {
                 select.setString(next, Tallies.databases(question.tenantId()));

@@ -9,6 +9,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.PGStatement;
 
 /** Runs statements with positional values on a connection of the catalog. */
 final class Queries {
@@ -22,7 +23,25 @@ final class Queries {
 
     static <T> List<T> query(Connection connection, String text, Reader<T> reader, @Nullable Object... values)
             throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(text)) {
+        return read(connection.prepareStatement(text), reader, values);
+    }
+
+    /** Like {@link #query}, with a statement of {@link #plannedEachTime}. */
+    static <T> List<T> queryPlannedEachTime(
+            Connection connection, String text, Reader<T> reader, @Nullable Object... values) throws SQLException {
+        return read(plannedEachTime(connection, text), reader, values);
+    }
+
+    /** PostgreSQL's generic plan assumes a tenant of average size, and would read all databases of a large one. */
+    static PreparedStatement plannedEachTime(Connection connection, String text) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(text);
+        statement.unwrap(PGStatement.class).setPrepareThreshold(0);
+        return statement;
+    }
+
+    private static <T> List<T> read(PreparedStatement statement, Reader<T> reader, @Nullable Object... values)
+            throws SQLException {
+        try (statement) {
             bind(statement, values);
             List<T> found = new ArrayList<>();
             try (ResultSet rows = statement.executeQuery()) {

@@ -74,6 +74,10 @@ class ManyDatabasesTest {
     static void fill() throws SQLException {
         catalog = open(TestPostgres.freshDatabase());
         sql = catalog.sql();
+        // A vacuum at a random moment would change the costs of the plans.
+        for (String table : List.of("database", "tenant", "integrity", "tally")) {
+            run("ALTER TABLE catalog." + table + " SET (autovacuum_enabled = off)");
+        }
         large = get(catalog.tenants().create("large")).tenant();
         app = spec(large, "app");
         get(catalog.databases().add(app));

@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -17,6 +18,9 @@ final class Sql implements AutoCloseable {
 
     /** PostgreSQL's unique_violation. */
     private static final String UNIQUE_VIOLATION = "23505";
+
+    /** A new index reads all databases, which can take longer than a request may. */
+    private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
 
     @FunctionalInterface
     interface Work<T> {
@@ -58,6 +62,7 @@ final class Sql implements AutoCloseable {
     /** On the caller's thread, each statement its own transaction: for the migration at start. */
     void migrate() throws SQLException {
         try (Connection connection = connections.getConnection()) {
+            connection.setNetworkTimeout(Runnable::run, Math.toIntExact(MIGRATION_LIMIT.toMillis()));
             Migrations.run(connection);
         }
     }

@@ -109,6 +109,8 @@ class ManyDatabasesTest {
 
     private static void run(String text) {
         get(sql.transaction(connection -> {
+            // Filling the tables can take longer than a request may.
+            connection.setNetworkTimeout(Runnable::run, 0);
             try (Statement statement = connection.createStatement()) {
                 return statement.execute(text);
             }

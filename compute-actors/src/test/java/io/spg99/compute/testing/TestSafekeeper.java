@@ -17,6 +17,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Properties;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
@@ -115,6 +116,9 @@ public final class TestSafekeeper {
                 .replicationStream()
                 .physical()
                 .withStartPosition(LogSequenceNumber.valueOf(from.value()))
+                // PgJDBC answers a keepalive only when its next read ends. With the default of 10 s that is too late
+                // for wal_sender_timeout, so an idle writer would drop this stream and its next commit would never end.
+                .withStatusInterval(1, TimeUnit.SECONDS)
                 .start()) {
             Lsn at = from;
             while (true) {

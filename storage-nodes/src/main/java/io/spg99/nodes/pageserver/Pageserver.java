@@ -1,13 +1,11 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.nodes.timeline.TimelineActors;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -15,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -31,15 +30,10 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     /** Timelines that wait for a worker; each of them at most once. */
     private static final int MOST_WAITING = 100_000;
 
-    private final PageserverSettings settings;
     private final SnapshotMaker maker;
-    private final Clock clock;
-    private final ThreadPoolExecutor workers;
-    private final Map<TimelineId, Child> timelines = new HashMap<>();
-    private long spawned;
 
-    /** @param commands how many the actor was sent */
-    private record Child(ActorRef<PageserverTimeline.Message> actor, long commands) {}
+    private final ThreadPoolExecutor workers;
+    private final TimelineActors<PageserverTimeline.Message> timelines;
 
     /**
      * The actor of a sleeping database's timeline has no work left, and asks to be stopped.
@@ -57,10 +51,14 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
             ActorContext<PageserverCommand> context, PageserverSettings settings, SnapshotMaker maker, Clock clock) {
         super(context);
         context.setLoggerName(Pageserver.class);
-        this.settings = settings;
+
         this.maker = maker;
-        this.clock = clock;
+
         this.workers = workers(settings.workers());
+        this.timelines = new TimelineActors<>(
+                context,
+                timeline -> PageserverTimeline.create(timeline, settings, maker, workers, clock, context.getSelf()),
+                Props.empty());
         context.getSystem().receptionist().tell(Receptionist.register(ReceptionistPageservers.KEY, context.getSelf()));
         context.getLog().info("pageserver up: workers={}", settings.workers());
     }
@@ -97,7 +95,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
             case PageserverCommand.Private ignored -> {}
             case PageserverCommand.Advance advance -> forward(advance);
             case PageserverCommand.Forget forget -> {
-                if (!timelines.containsKey(forget.timeline())) {
+                if (!timelines.has(forget.timeline())) {
                     workers.execute(() -> maker.forget(forget.timeline()));
                     forget.replyTo().tell(new PageserverReply.Forgotten(forget.timeline()));
                 } else {
@@ -109,39 +107,16 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     }
 
     private void forward(PageserverCommand command) {
-        Child child = timelines.computeIfAbsent(command.timeline(), this::spawn);
-        timelines.put(command.timeline(), new Child(child.actor(), child.commands() + 1));
-        child.actor().tell(new PageserverTimeline.Told(command));
+        timelines.tell(command.timeline(), new PageserverTimeline.Told(command));
     }
 
-    /** The actor stays if a command is on its way to it. */
     private Behavior<PageserverCommand> onUnused(Unused unused) {
-        if (timelines.remove(unused.timeline(), new Child(unused.actor(), unused.commands()))) {
-            getContext().unwatch(unused.actor());
-            getContext().stop(unused.actor());
-        }
+        timelines.stopIfUnused(unused.timeline(), unused.actor(), unused.commands());
         return this;
     }
 
-    /** The name has a number, because the timeline's previous actor may still be stopping. */
-    private Child spawn(TimelineId timeline) {
-        ExecutorService executor = workers;
-        ActorRef<PageserverTimeline.Message> actor = getContext()
-                .spawn(
-                        PageserverTimeline.create(
-                                timeline,
-                                settings,
-                                maker,
-                                executor,
-                                clock,
-                                getContext().getSelf()),
-                        "timeline-" + timeline + "-" + spawned++);
-        getContext().watch(actor);
-        return new Child(actor, 0);
-    }
-
     private Behavior<PageserverCommand> onTerminated(Terminated ended) {
-        timelines.values().removeIf(child -> child.actor().equals(ended.getRef().unsafeUpcast()));
+        timelines.onTerminated(ended);
         return this;
     }
 

@@ -8,6 +8,7 @@ import io.spg99.nodes.safekeeper.serve.WalServer;
 import io.spg99.nodes.safekeeper.serve.WalTimelines;
 import io.spg99.nodes.safekeeper.store.StoreMessage;
 import io.spg99.nodes.safekeeper.store.StoreSeat;
+import io.spg99.nodes.timeline.TimelineActors;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -51,15 +52,10 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     private final Parts parts;
     private final ActorRef<StoreMessage> seat;
     private boolean replaced;
-    private final Map<TimelineId, Child> timelines = new HashMap<>();
+    private final TimelineActors<TimelineProtocol.Message> timelines;
 
     /** The timelines on the disk that have no actor. */
     private final Map<TimelineId, SafekeeperTimeline.Memory> closed = new HashMap<>();
-
-    private long spawned;
-
-    /** @param commands how many the actor was sent */
-    private record Child(ActorRef<TimelineProtocol.Message> actor, long commands) {}
 
     /**
      * An actor has closed its timeline, and asks to be stopped.
@@ -172,6 +168,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         context.setLoggerName(Safekeeper.class);
         this.id = parts.settings().id();
         this.parts = parts;
+        this.timelines = new TimelineActors<>(context, this::open, DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
         known.forEach(timeline -> closed.put(timeline, SafekeeperTimeline.Memory.NONE));
         this.seat = context.spawn(
                 StoreSeat.create(new StoreSeat.Home(
@@ -212,7 +209,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
                         command, parts.settings().group(), parts.seat().name())) {
             return this;
         }
-        if (timelines.containsKey(command.timeline()) || closed.containsKey(command.timeline())) {
+        if (timelines.has(command.timeline()) || closed.containsKey(command.timeline())) {
             forward(command);
         } else {
             onUnknown(command);
@@ -243,31 +240,19 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     }
 
     private void forward(SafekeeperCommand command) {
-        Child child = timelines.computeIfAbsent(command.timeline(), this::spawn);
-        timelines.put(command.timeline(), new Child(child.actor(), child.commands() + 1));
-        child.actor().tell(new TimelineProtocol.Told(command));
+        timelines.tell(command.timeline(), new TimelineProtocol.Told(command));
     }
 
-    /** The name has a number, because the timeline's previous actor may still be stopping. */
-    private Child spawn(TimelineId timeline) {
+    private Behavior<TimelineProtocol.Message> open(TimelineId timeline) {
         SafekeeperTimeline.Memory memory =
                 Objects.requireNonNullElse(closed.remove(timeline), SafekeeperTimeline.Memory.NONE);
-        ActorRef<TimelineProtocol.Message> actor = getContext()
-                .spawn(
-                        SafekeeperTimeline.create(
-                                timeline, parts, memory, getContext().getSelf()),
-                        "timeline-" + timeline + "-" + spawned++,
-                        DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
-        getContext().watch(actor);
-        return new Child(actor, 0);
+        return SafekeeperTimeline.create(timeline, parts, memory, getContext().getSelf());
     }
 
     /** The actor stays if a command is on its way to it. It then opens the timeline again. */
     private Behavior<SafekeeperCommand> onUnused(Unused unused) {
-        if (timelines.remove(unused.timeline(), new Child(unused.actor(), unused.commands()))) {
+        if (timelines.stopIfUnused(unused.timeline(), unused.actor(), unused.commands())) {
             unused.memory().ifPresent(memory -> closed.put(unused.timeline(), memory));
-            getContext().unwatch(unused.actor());
-            getContext().stop(unused.actor());
         }
         return this;
     }
@@ -284,7 +269,7 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             getContext().getChildren().forEach(getContext()::stop);
             return this;
         }
-        timelines.values().removeIf(child -> child.actor().equals(ended.getRef().unsafeUpcast()));
+        timelines.onTerminated(ended);
         return this;
     }
 

@@ -162,14 +162,16 @@ public final class Computes {
                         .withExtensions(config.getStringList("spg99.compute.extensions")),
                 Confinement.of(config));
         resources.addFirst(compute);
-        CapacitySettings capacity = CapacitySettings.from(config, member.roles().contains(Role.PAGESERVER));
+        long machine = MachineMemory.ofThisProcess();
+        CapacitySettings capacity =
+                CapacitySettings.from(config, machine, member.roles().contains(Role.PAGESERVER));
         if (capacity.size() < CapacitySettings.LEAST_SIZE) {
             throw new UserError(
                     "PostgreSQL servers would get only %d bytes of memory, and need at least %d MiB: set spg99.compute.memory with a unit, as in 8GiB, or use a larger machine"
                             .formatted(capacity.size(), CapacitySettings.LEAST_SIZE >> 20));
         }
         LOG.info("PostgreSQL servers may use {} MiB of memory on this node", capacity.size() >> 20);
-        if (capacity.size() > MachineMemory.ofThisProcess()) {
+        if (capacity.size() > machine) {
             LOG.warn("spg99.compute.memory is more than this machine or cgroup has, so the node can run out of memory");
         }
         compute.memory().use(capacity);

@@ -1,8 +1,6 @@
 package io.spg99.compute.capacity;
 
 import com.typesafe.config.Config;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -27,17 +25,16 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     /** This is for the servers that replay WAL into snapshots and branches. */
     private static final long PAGESERVER_BYTES = 512L << 20;
 
-    /** Reads {@code spg99.compute}. Blocks if the size is taken from the machine. */
-    public static CapacitySettings from(Config root, boolean hasPageserver) throws IOException {
+    /**
+     * Reads {@code spg99.compute}.
+     *
+     * @param machine the bytes that {@link MachineMemory} has found
+     */
+    public static CapacitySettings from(Config root, long machine, boolean hasPageserver) {
         Config config = root.getConfig("spg99.compute");
         long chosen = config.getBytes("memory");
         return new CapacitySettings(
-                chosen > 0
-                        ? chosen
-                        : sizeFor(
-                                MachineMemory.of(Path.of("/")),
-                                Runtime.getRuntime().maxMemory(),
-                                hasPageserver),
+                chosen > 0 ? chosen : sizeFor(machine, Runtime.getRuntime().maxMemory(), hasPageserver),
                 config.getBoolean("reserve-profiles"),
                 config.getDuration("early-sleep-after"));
     }

@@ -1,6 +1,8 @@
 package io.spg99.compute.capacity;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -15,12 +17,13 @@ public final class MachineMemory {
 
     /** Returns the result of {@link #of} for this process. Blocks. */
     public static long ofThisProcess() throws IOException {
-        return of(Path.of("/"));
+        return of(
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize(), Path.of("/"));
     }
 
-    /** Returns the machine's memory in bytes, or the lowest limit of the process's cgroups and their parents. */
-    static long of(Path root) throws IOException {
-        long lowest = installed(root.resolve("proc/meminfo"));
+    /** Returns the machine's bytes, or the lowest limit of the process's cgroups and their parents. */
+    static long of(long machine, Path root) throws IOException {
+        long lowest = machine;
         Path mount = root.resolve("sys/fs/cgroup");
         Path membership = root.resolve("proc/self/cgroup");
         for (String line : Files.exists(membership) ? Files.readAllLines(membership) : List.<String>of()) {
@@ -32,14 +35,6 @@ public final class MachineMemory {
             }
         }
         return lowest;
-    }
-
-    private static long installed(Path meminfo) throws IOException {
-        return Files.readAllLines(meminfo).stream()
-                .filter(line -> line.startsWith("MemTotal:"))
-                .map(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
-                .findFirst()
-                .orElseThrow(() -> new IOException(meminfo + " has no MemTotal: set spg99.compute.memory"));
     }
 
     /** In a container, the mount may show only the container's own group, at its top. */

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.capacity.Charge;
+import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
@@ -45,6 +46,8 @@ public final class ReplicaServer {
 
     /** The last generation whose WAL the server gets. */
     private volatile int followed;
+
+    private volatile Optional<ServerUsage> usage = Optional.empty();
 
     /** @param writer the generation that is running */
     public ReplicaServer(ComputeNode node, String id, GenerationSpec writer) {
@@ -122,14 +125,14 @@ public final class ReplicaServer {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the replica was stopped while it waited for memory");
         } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(node.memory().whyNoRoom(spec.profile().need()), e);
+            throw new NoRoomException(node.memory().whyNoRoom(spec.profile().need()), e);
         }
     }
 
     /** Tells the node how much memory a started server uses. Blocks. */
     public void measure() {
-        process.flatMap(server -> ServerUsage.ofTree(server.pid(), Optional.empty()))
-                .ifPresent(usage -> charge.measured(usage.memory()));
+        usage = process.flatMap(server -> ServerUsage.ofTree(server.pid(), usage));
+        usage.map(ServerUsage::memory).ifPresent(charge::measured);
     }
 
     /** Returns the end of the WAL that has arrived. */

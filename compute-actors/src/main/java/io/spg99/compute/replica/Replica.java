@@ -1,6 +1,7 @@
 package io.spg99.compute.replica;
 
 import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.generation.BlockingStep;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.generation.Recovery;
@@ -9,7 +10,6 @@ import io.spg99.compute.log.LogLine;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
@@ -240,9 +240,8 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         }
     }
 
-    /** The reason of a failed start reaches the tenant, and the message of a plain IOException is a whole sentence. */
     private static String describe(Throwable failure) {
-        return failure.getClass() == IOException.class ? String.valueOf(failure.getMessage()) : failure.toString();
+        return failure instanceof NoRoomException ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
     private Behavior<Command> onPostStop() {

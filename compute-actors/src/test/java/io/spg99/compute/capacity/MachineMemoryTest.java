@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,17 +21,12 @@ class MachineMemoryTest {
         Files.writeString(path, text + "\n");
     }
 
-    @BeforeEach
-    void machineOf16Gib() throws IOException {
-        write("proc/meminfo", "MemTotal:       16777216 kB\nMemFree:  1 kB");
-    }
-
     @Test
     void withoutALimitItIsTheMachines() throws IOException {
         write("proc/self/cgroup", "0::/user.slice");
         write("sys/fs/cgroup/user.slice/memory.max", "max");
 
-        assertEquals(16 * GIB, MachineMemory.of(root));
+        assertEquals(16 * GIB, MachineMemory.of(16 * GIB, root));
     }
 
     @Test
@@ -41,7 +35,7 @@ class MachineMemoryTest {
         write("sys/fs/cgroup/system.slice/spg99.service/main/memory.max", "max");
         write("sys/fs/cgroup/system.slice/spg99.service/memory.max", 6 * GIB);
 
-        assertEquals(6 * GIB, MachineMemory.of(root));
+        assertEquals(6 * GIB, MachineMemory.of(16 * GIB, root));
     }
 
     @Test
@@ -49,7 +43,7 @@ class MachineMemoryTest {
         write("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n0::/");
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", 2 * GIB);
 
-        assertEquals(2 * GIB, MachineMemory.of(root));
+        assertEquals(2 * GIB, MachineMemory.of(16 * GIB, root));
     }
 
     @Test

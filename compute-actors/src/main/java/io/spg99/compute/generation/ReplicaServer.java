@@ -31,8 +31,8 @@ import java.util.concurrent.TimeoutException;
  */
 public final class ReplicaServer {
 
-    /** This is enough for the node to stop idle databases. Read sessions use the writer meanwhile. */
-    private static final Duration ROOM_LIMIT = Duration.ofSeconds(5);
+    /** This is enough for the node to stop idle databases. Read sessions wait meanwhile, and then use the writer. */
+    private static final Duration ROOM_LIMIT = Duration.ofSeconds(2);
 
     private final ComputeNode node;
     private final Charge charge;

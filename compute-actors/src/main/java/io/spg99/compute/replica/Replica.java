@@ -89,7 +89,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         INSTANCE
     }
 
-    private record StepFailed(Step step, String reason) implements Command {}
+    private record StepFailed(Step step, Throwable cause) implements Command {}
 
     private enum Step {
         START,
@@ -163,7 +163,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     private Behavior<Command> onPoll() {
         Optional<String> failure = server.failure();
         if (failure.isPresent()) {
-            return fail(failure.get());
+            return fail(failure.get(), false);
         }
         WriterAddress serving = address.orElseThrow();
         runUnlessRunning(Step.POLL, () -> new Polled(monitor.replayed(serving)));
@@ -205,20 +205,22 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
     /** If the other steps keep failing, the owner notices silence or lag, or the hold expires. */
     private Behavior<Command> onStepFailed(StepFailed failed) {
         if (failed.step() == Step.START) {
-            return fail("the start failed: " + failed.reason());
+            return failed.cause() instanceof NoRoomException refusal
+                    ? fail("the start failed: " + refusal.getMessage(), true)
+                    : fail("the start failed: " + failed.cause(), false);
         }
         LOG.info(
                 "a step of a replica failed: database={} replica={} step={} reason={}",
                 begin.writer().databaseId(),
                 begin.id(),
                 failed.step(),
-                failed.reason());
+                failed.cause().toString());
         return this;
     }
 
-    private Behavior<Command> fail(String reason) {
+    private Behavior<Command> fail(String reason, boolean lacksRoom) {
         forwardLog();
-        begin.owner().tell(new ReplicaEvent.Failed(begin.id(), reason));
+        begin.owner().tell(new ReplicaEvent.Failed(begin.id(), reason, lacksRoom));
         return Behaviors.stopped();
     }
 
@@ -235,13 +237,8 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
             steps.put(step, next);
             getContext()
                     .pipeToSelf(
-                            next.done(),
-                            (result, failure) -> result != null ? result : new StepFailed(step, describe(failure)));
+                            next.done(), (result, failure) -> result != null ? result : new StepFailed(step, failure));
         }
-    }
-
-    private static String describe(Throwable failure) {
-        return failure instanceof NoRoomException ? String.valueOf(failure.getMessage()) : failure.toString();
     }
 
     private Behavior<Command> onPostStop() {

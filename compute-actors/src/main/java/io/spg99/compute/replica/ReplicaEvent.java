@@ -26,6 +26,14 @@ public sealed interface ReplicaEvent extends ComputeMessage {
         }
     }
 
-    /** The replica has ended by itself. */
-    record Failed(String id, String reason) implements ReplicaEvent {}
+    /**
+     * The replica has ended by itself.
+     *
+     * @param lacksRoom its node had no memory for it
+     */
+    record Failed(String id, String reason, boolean lacksRoom) implements ReplicaEvent {
+        public Failed(String id, String reason) {
+            this(id, reason, false);
+        }
+    }
 }

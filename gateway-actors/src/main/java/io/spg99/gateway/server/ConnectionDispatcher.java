@@ -466,7 +466,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private WaitQueue.Cause waitCause() {
         if (!lease.isHeld()) {
-            return WaitQueue.Cause.WAKING;
+            return context.replica().isPresent() ? WaitQueue.Cause.REPLICA_STARTING : WaitQueue.Cause.WAKING;
         }
         if (freeze.isFrozen()) {
             return WaitQueue.Cause.FROZEN;

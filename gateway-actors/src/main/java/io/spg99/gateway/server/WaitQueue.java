@@ -21,6 +21,7 @@ final class WaitQueue {
     /** Why sessions wait. */
     enum Cause {
         WAKING("is waking up"),
+        REPLICA_STARTING("is starting a read replica"),
         FROZEN("is moving"),
         PAUSED("is paused"),
         ALL_BUSY("has no free connection");
@@ -176,7 +177,7 @@ final class WaitQueue {
         }
         if (!late.isEmpty()) {
             SqlError error = switch (cause) {
-                case WAKING -> WAKE_TIMEOUT;
+                case WAKING, REPLICA_STARTING -> WAKE_TIMEOUT;
                 case FROZEN -> FROZEN_TOO_LONG;
                 case PAUSED -> PAUSED_TOO_LONG;
                 case ALL_BUSY -> allBusy.get();
@@ -188,7 +189,8 @@ final class WaitQueue {
 
     private Duration limit(Cause cause) {
         return switch (cause) {
-            case WAKING -> context.gateway().settings().times().wake();
+            case WAKING, REPLICA_STARTING ->
+                context.gateway().settings().times().wake();
             case FROZEN, PAUSED -> context.limits().freezeTimeout();
             case ALL_BUSY -> context.limits().checkoutTimeout();
         };

@@ -135,6 +135,18 @@ class ReadRoutingTest {
     }
 
     @Test
+    void givenAReplicaThatIsSlowToStart_thenTheNoticeNamesIt() throws Exception {
+        gateway.databases.route(Optional.of(new ReplicaRoutes(List.of(), true)));
+        try (RawClient client = new RawClient(gateway.server.port())) {
+            client.logIn(TestPostgres.USER, TestPostgres.DATABASE + ".read", GatewayFixture.PASSWORD);
+
+            String notice = client.message();
+
+            assertTrue(notice.startsWith("N") && notice.contains("is starting a read replica"), notice);
+        }
+    }
+
+    @Test
     void givenALaggingReplica_thenItsTransactionGoesOnAndOtherSessionsMoveWithTheirState() throws Exception {
         route(replica(standby, true));
         try (Connection report = reader("");

@@ -506,7 +506,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 meter,
                 slots,
                 projection,
-                new RoomWait(actor, computes, pools, demand, boot, stopping),
+                new RoomWait(actor, computes, pools, demand, replicas, boot, stopping),
                 fullNode);
         storageEvents = new StorageEventHandler(
                 actor,

@@ -2,18 +2,21 @@ package io.spg99.lifecycle.database;
 
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
 import java.util.List;
@@ -88,6 +91,25 @@ class CapacityTest {
                 .reason()
                 .contains(REASON));
         assertEquals(0, count(DatabaseEvent.GenerationFailed.class));
+    }
+
+    @Test
+    void givenAWakeForAReadSession_whenItIsRefused_thenTheDatabaseStaysStopped() {
+        Tunables tunables = new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
+        world.database.tell(
+                new Database.Change(tunables.with(new Readers(false, 1)), Optional.empty(), world.replies.getRef()));
+        world.accepted();
+        world.database.tell(new Database.FromReaders(
+                new ReplicaDemand("gw1", 1, 1, 1, List.of(), KIT.system().ignoreRef())));
+        world.prepared(world.expectPrepare(2));
+
+        world.say(new GenerationEvent.AwaitsRoom(2, REASON, true));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed on request");
+
+        world.expectRelease(2);
+        world.quorum.expectNoMessage(Duration.ofMillis(300));
+        assertInstanceOf(DatabaseEvent.GenerationEnded.class, world.written().getLast());
     }
 
     @Test

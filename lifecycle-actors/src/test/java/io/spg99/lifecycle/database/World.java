@@ -12,8 +12,10 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.LoginScope;
+import io.spg99.compute.generation.PeerNodes;
 import io.spg99.compute.generation.Relocation;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.replica.ReplicaPlacement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
@@ -169,53 +171,61 @@ final class World {
         // A test without a history is not about uploads, so it does not see the confirmations that precede them.
         boolean archives = history.timelines().isReachable();
         this.services = new DatabaseServices(
-                base -> passOn(quorum, quorumChild, command -> archives || !(command instanceof QuorumCommand.Confirm)),
-                this::generation,
-                this::pools,
-                store,
-                timeline -> owner.get(),
-                catalog,
-                new ColdStarts(meters),
-                new HandoffMetrics(meters),
-                meter,
-                profile -> io.spg99.compute.generation.Profile.named(profile.name(), CONFIG),
-                false,
-                "node-1",
-                timings.get(),
-                HandoffTimings.from(CONFIG),
-                AutoscalerSettings.from(CONFIG),
-                clock,
-                history,
-                new Relocation() {
-                    @Override
-                    public boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
-                        return hasOpenNode.get();
-                    }
+                        base -> passOn(
+                                quorum,
+                                quorumChild,
+                                command -> !(command instanceof QuorumCommand.HasReplicas)
+                                        && (archives || !(command instanceof QuorumCommand.Confirm))),
+                        this::generation,
+                        this::pools,
+                        store,
+                        timeline -> owner.get(),
+                        catalog,
+                        new ColdStarts(meters),
+                        new HandoffMetrics(meters),
+                        meter,
+                        profile -> io.spg99.compute.generation.Profile.named(profile.name(), CONFIG),
+                        false,
+                        "node-1",
+                        timings.get(),
+                        HandoffTimings.from(CONFIG),
+                        AutoscalerSettings.from(CONFIG),
+                        clock,
+                        history,
+                        new Relocation() {
+                            @Override
+                            public boolean hasOpenNode(String databaseId, String image, OptionalInt leaves) {
+                                return hasOpenNode.get();
+                            }
 
-                    @Override
-                    public boolean claimRoomElsewhere(
-                            String databaseId,
-                            int number,
-                            String image,
-                            io.spg99.compute.generation.Profile profile,
-                            long atLeast) {
-                        return hasRoomElsewhere.get();
-                    }
+                            @Override
+                            public boolean claimRoomElsewhere(
+                                    String databaseId,
+                                    int number,
+                                    String image,
+                                    io.spg99.compute.generation.Profile profile,
+                                    long atLeast) {
+                                return hasRoomElsewhere.get();
+                            }
 
-                    @Override
-                    public boolean countsMemory(String databaseId, int number) {
-                        return countsMemory.get();
-                    }
+                            @Override
+                            public boolean countsMemory(String databaseId, int number) {
+                                return countsMemory.get();
+                            }
 
-                    @Override
-                    public Optional<Behavior<GenerationCommand>> adopt(
-                            String databaseId, int number, ActorRef<GenerationEvent> adopter) {
-                        return started.stream()
-                                .filter(spec -> keepsCandidates.get() && spec.generation() == number)
-                                .findAny()
-                                .map(spec -> generation(spec, adopter));
-                    }
-                });
+                            @Override
+                            public Optional<Behavior<GenerationCommand>> adopt(
+                                    String databaseId, int number, ActorRef<GenerationEvent> adopter) {
+                                return started.stream()
+                                        .filter(spec -> keepsCandidates.get() && spec.generation() == number)
+                                        .findAny()
+                                        .map(spec -> generation(spec, adopter));
+                            }
+                        })
+                .with(ReplicaServices.from(
+                        CONFIG,
+                        new ReplicaPlacement(kit.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty()),
+                        new ReplicaMetrics(meters)));
         this.database = spawnDatabase();
     }
 

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.CandidateRoom;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Boot;
@@ -27,6 +28,7 @@ public final class RoomWait {
     private final Computes computes;
     private final PoolsChild pools;
     private final ClientDemand demand;
+    private final ReplicasChild replicas;
     private final Boot boot;
     private final Stopping stopping;
 
@@ -37,12 +39,14 @@ public final class RoomWait {
             Computes computes,
             PoolsChild pools,
             ClientDemand demand,
+            ReplicasChild replicas,
             Boot boot,
             Stopping stopping) {
         this.actor = actor;
         this.computes = computes;
         this.pools = pools;
         this.demand = demand;
+        this.replicas = replicas;
         this.boot = boot;
         this.stopping = stopping;
     }
@@ -78,6 +82,7 @@ public final class RoomWait {
     private Step.Go refuse(Existing database, GenerationEvent.AwaitsRoom last) {
         boot.forget();
         demand.clearInterrupted();
+        replicas.end();
         actor.services().relocation().countRefusal();
         String refusal = "the wake was refused, because " + last.reason();
         return Step.go(

@@ -71,6 +71,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     /** Earlier failures no longer count when all wanted replicas have served this long. */
     private static final Duration STABLE = Duration.ofSeconds(10);
 
+    /** After this many failures, sessions still wait for the next start. */
+    private static final int TOLERATED_FAILURES = 1;
+
     private static final int MOST_REMEMBERED_FAILURES = 16;
 
     record Services(
@@ -208,7 +211,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
             case ReplicaEvent.Begun begun -> onBegun(known, begun.replica());
             case ReplicaEvent.Replayed replayed -> known.ifPresent(replica -> onReplayed(replica, replayed));
             case ReplicaEvent.Logged logged -> services.catalog().logged(databaseId, logged.lines());
-            case ReplicaEvent.Failed failed -> known.ifPresent(replica -> fail(replica, failed.reason()));
+            case ReplicaEvent.Failed failed -> known.ifPresent(replica -> onFailed(replica, failed));
         }
     }
 
@@ -238,6 +241,14 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
                             0);
         }
         put(replica.reported(replayed, now));
+    }
+
+    /** The next start would lack memory too, so sessions do not wait for it. */
+    private void onFailed(ReplicaState replica, ReplicaEvent.Failed failed) {
+        if (failed.lacksRoom()) {
+            failures = Math.max(failures, TOLERATED_FAILURES);
+        }
+        fail(replica, failed.reason());
     }
 
     private void onRenew() {
@@ -440,7 +451,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     }
 
     private boolean keepsFailing() {
-        return failures > 1;
+        return failures > TOLERATED_FAILURES;
     }
 
     private ReplicaStatus status() {

@@ -111,14 +111,21 @@ public final class ReplicasChild {
             return;
         }
         if (!(state instanceof Existing database) || events.stream().anyMatch(ReplicasChild::endsReplicas)) {
-            actor.context().stop(child.get().ref());
-            forget();
+            end();
             return;
         }
         update(database);
         if (events.stream().anyMatch(DatabaseEvent.GenerationEnded.class::isInstance)) {
             actor.tellSelf(InternalMessage.Wake.INSTANCE);
         }
+    }
+
+    /** Stops the replicas, which then ask for no other writer. The next read session that waits starts them again. */
+    public void end() {
+        child.ifPresent(running -> {
+            actor.context().stop(running.ref());
+            forget();
+        });
     }
 
     private static boolean endsReplicas(DatabaseEvent event) {

@@ -253,6 +253,15 @@ class ReplicasTest {
     }
 
     @Test
+    void givenAFullNode_whenTheFirstStartIsRefused_thenSessionsNoLongerWait() {
+        Agent agent = expectStart();
+
+        agent.begin().owner().tell(new ReplicaEvent.Failed(agent.id(), "no node has memory", true));
+
+        assertEquals(ReplicaRoutes.NONE, ask(1));
+    }
+
+    @Test
     void givenStartsThatFailed_whenAReplicaServes_thenTheErrorEnds() {
         for (int failure = 0; failure < 2; failure++) {
             Agent agent = expectStart();

@@ -130,12 +130,14 @@ public final class DatabaseSearch {
     private static String order(Question question) {
         String direction = question.descending() ? " DESC" : "";
         String tenant = question.tenantId().isPresent() ? "" : TENANT_NAME + ", ";
+        String byFigure = question.order().expression + direction + " NULLS LAST, " + tenant + "d.name";
         return switch (question.order()) {
             case NAME -> "d.name" + direction + (tenant.isEmpty() ? "" : ", " + TENANT_NAME);
             case TENANT -> (tenant.isEmpty() ? "" : TENANT_NAME + direction + ", ") + "d.name";
             case CREATED_AT -> "d.created_at" + direction + ", " + tenant + "d.name";
-            case STATE, PROFILE, LAST_USED_AT, ACTIVE_CONNECTIONS, STORAGE_BYTES ->
-                question.order().expression + direction + " NULLS LAST, " + tenant + "d.name";
+            // A database does not write each use to the catalog, so one that is awake counts as used last.
+            case LAST_USED_AT -> "d.state = 'ready'" + direction + ", " + byFigure;
+            case STATE, PROFILE, ACTIVE_CONNECTIONS, STORAGE_BYTES -> byFigure;
         };
     }
 

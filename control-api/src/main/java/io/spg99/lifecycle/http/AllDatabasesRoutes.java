@@ -82,6 +82,7 @@ final class AllDatabasesRoutes {
         return catalog.search()
                 .find(question)
                 .thenCompose(found -> asTheyAre(found.rows())
+                        .thenApply(views -> LiveOrder.sort(views, question))
                         .thenCompose(this::withImports)
                         .thenCompose(views -> ReadersFields.addDsn(views, services))
                         .thenApply(views -> {

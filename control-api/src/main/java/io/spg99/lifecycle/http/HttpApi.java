@@ -218,6 +218,9 @@ public final class HttpApi {
         Map<String, String> query = new HashMap<>();
         for (Pair<String, String> parameter : request.getUri().query().toList()) {
             String name = parameter.first();
+            if (name.isEmpty() && parameter.second().isEmpty()) {
+                continue; // Scripts that join parameters leave an extra "&" or "?".
+            }
             if (!route.query().contains(name)) {
                 throw ApiError.badRequest("unknown query parameter: "
                         + (route.query().isEmpty()

@@ -145,6 +145,7 @@ class RepeatedRequestsTest {
                         .path("total")
                         .asInt());
         assertEquals(0, API.get("/v2/dbs?search=%25").json().path("total").asInt());
+        assertEquals(6, API.get("/v2/dbs?&search=find&").json().path("total").asInt());
         for (String bad : List.of("sort=colour", "state=asleep", "search=" + "a".repeat(201), "search=%00")) {
             assertEquals(400, API.get("/v2/dbs?" + bad).status(), bad);
         }

@@ -63,13 +63,13 @@ final class StorageBench extends Benchmark {
 
     @Option(
             names = "--rate",
-            defaultValue = "5000",
+            defaultValue = "10000",
             description = "Updates a second for the row uploads (default: ${DEFAULT-VALUE}).")
     private int rate;
 
     @Option(
             names = "--seconds",
-            defaultValue = "150",
+            defaultValue = "200",
             description = "Length of those updates on each platform (default: ${DEFAULT-VALUE}).")
     private int seconds;
 

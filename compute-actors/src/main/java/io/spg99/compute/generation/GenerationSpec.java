@@ -53,6 +53,9 @@ public record GenerationSpec(
     /** As {@code wantedSince}, this marks the replacement of a lost writer, and puts it first in every queue. */
     public static final Instant FIRST = Instant.EPOCH;
 
+    /** The ID of the platform's own database. */
+    public static final String SYSTEM_DATABASE_ID = "system";
+
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
         limits = Objects.requireNonNullElse(limits, WriteLimits.NONE);

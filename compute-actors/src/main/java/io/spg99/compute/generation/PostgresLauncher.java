@@ -145,7 +145,7 @@ final class PostgresLauncher {
     /** Lets a held server listen and start its first processes, in the generation's directory. */
     void proceed(PostgresProcess server, GenerationSpec spec, int port) throws IOException {
         Path pgdata = run.pgdata(spec);
-        Map<String, String> parameters = listenParameters(spec, port);
+        Map<String, String> parameters = generationParameters(spec, port);
         parameters.put("data_directory", pgdata.toString());
         parameters.put("config_file", pgdata.resolve("postgresql.conf").toString());
         parameters.put("hba_file", pgdata.resolve("pg_hba.conf").toString());
@@ -165,7 +165,7 @@ final class PostgresLauncher {
 
     /** The configuration parameters for {@link #launchUnheld}, in a new map to which the caller may add. */
     Map<String, String> parameters(GenerationSpec spec, Recovery recovery, int port) throws IOException {
-        Map<String, String> parameters = listenParameters(spec, port);
+        Map<String, String> parameters = generationParameters(spec, port);
         parameters.putAll(recoveryParameters(recovery));
         return parameters;
     }
@@ -183,7 +183,7 @@ final class PostgresLauncher {
         return writeLimits.addTo(memory.addTo(images.environment(pgdata), pgdata), pgdata);
     }
 
-    private Map<String, String> listenParameters(GenerationSpec spec, int port) throws IOException {
+    private Map<String, String> generationParameters(GenerationSpec spec, int port) throws IOException {
         Map<String, String> parameters = new HashMap<>();
         parameters.put("port", Integer.toString(port));
         Path sockets = run.ensureSocketDirectory(spec);
@@ -191,6 +191,10 @@ final class PostgresLauncher {
         parameters.put("unix_socket_directories", ServerConfiguration.listItem(sockets));
         // Operators see this name in the list of processes.
         parameters.put("cluster_name", spec.databaseId() + "/" + spec.generation());
+        if (spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID)) {
+            // It writes little and never sleeps, so the usual amount would only fill the disk over hours.
+            parameters.put("wal_keep_size", "16MB");
+        }
         return parameters;
     }
 

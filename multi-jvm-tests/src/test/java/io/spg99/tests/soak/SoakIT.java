@@ -137,7 +137,9 @@ class SoakIT {
                 () -> assertLevel("heap in KB", Sample::heapKb, 1500),
                 () -> assertLevel("threads", Sample::threads, 15),
                 () -> assertLevel("descriptors", Sample::descriptors, 10),
-                () -> assertLevel("disk in KB", Sample::diskKb, 20_000));
+                () -> assertLevel("disk in KB", Sample::diskKb, 20_000),
+                () -> assertLevel(
+                        "disk with the records in KB", sample -> sample.diskKb() + sample.recordsKb(), 20_000));
     }
 
     /** Compares the lowest of the first and of the last samples, because work in progress only adds to a sample. */

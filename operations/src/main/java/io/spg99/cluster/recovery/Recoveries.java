@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.wal.Lsn;
@@ -14,7 +15,7 @@ import java.util.List;
 public interface Recoveries {
 
     /** The system database's ID. */
-    String DATABASE_ID = "system";
+    String DATABASE_ID = GenerationSpec.SYSTEM_DATABASE_ID;
 
     /** The name of the system database and of its owner. */
     String DATABASE_NAME = "spg99";

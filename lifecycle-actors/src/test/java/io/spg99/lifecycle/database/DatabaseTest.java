@@ -75,7 +75,11 @@ class DatabaseTest {
         assertEquals(2, world.started.getFirst().generation());
         assertEquals("image-1", world.started.getFirst().image());
         assertEquals("tnt_0123456789", world.started.getFirst().roleName());
-        await("measured").until(() -> world.meters.getMeters().size() == 6);
+        await("six measured phases")
+                .until(() -> world.meters.find("spg99.cold.start").timers().stream()
+                                .filter(phase -> phase.count() > 0)
+                                .count()
+                        == 6);
         assertEquals(
                 1,
                 world.meters

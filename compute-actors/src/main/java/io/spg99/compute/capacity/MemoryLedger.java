@@ -29,6 +29,9 @@ public final class MemoryLedger {
     /** A crashed writer is replaced within this time, and so is one that a restore has ended. */
     public static final Duration KEEP_TIME = Duration.ofSeconds(15);
 
+    /** A full node needs about this long to stop idle databases, so a server waits at least this long for room. */
+    public static final Duration FREEING_TIME = Duration.ofSeconds(2);
+
     private static final Comparator<Charge> ORDER =
             Comparator.<Charge, Urgency>comparing(charge -> charge.urgency).thenComparing(charge -> charge.since);
 

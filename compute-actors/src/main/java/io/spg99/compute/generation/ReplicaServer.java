@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.capacity.Charge;
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.NoRoomException;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.Estate;
@@ -30,9 +31,6 @@ import java.util.concurrent.TimeoutException;
  * candidate, but this class cannot promote it. Any thread may call the methods that do not block.
  */
 public final class ReplicaServer {
-
-    /** This is enough for the node to stop idle databases. Read sessions wait meanwhile, and then use the writer. */
-    private static final Duration ROOM_LIMIT = Duration.ofSeconds(2);
 
     private final ComputeNode node;
     private final Charge charge;
@@ -118,9 +116,10 @@ public final class ReplicaServer {
         return node.launcher().address(spec, port);
     }
 
+    /** Read sessions wait meanwhile, and use the writer if there is no room. */
     private void awaitRoom() throws IOException {
         try {
-            charge.admission().get(ROOM_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+            charge.admission().get(MemoryLedger.FREEING_TIME.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the replica was stopped while it waited for memory");

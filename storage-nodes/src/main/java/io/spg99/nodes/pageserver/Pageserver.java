@@ -31,7 +31,6 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     private static final int MOST_WAITING = 100_000;
 
     private final SnapshotMaker maker;
-
     private final ThreadPoolExecutor workers;
     private final TimelineActors<PageserverTimeline.Message> timelines;
 
@@ -51,9 +50,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
             ActorContext<PageserverCommand> context, PageserverSettings settings, SnapshotMaker maker, Clock clock) {
         super(context);
         context.setLoggerName(Pageserver.class);
-
         this.maker = maker;
-
         this.workers = workers(settings.workers());
         this.timelines = new TimelineActors<>(
                 context,

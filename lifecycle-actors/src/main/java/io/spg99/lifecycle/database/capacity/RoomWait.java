@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.capacity;
 
+import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.children.Computes;
@@ -7,7 +8,6 @@ import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.replica.ReplicasChild;
-import io.spg99.lifecycle.database.scaling.CandidateRoom;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Boot;
 import io.spg99.lifecycle.database.writer.Stopping;
@@ -60,7 +60,7 @@ public final class RoomWait {
         int generation = event.generation();
         Instant since = of(generation).map(Waiting::since).orElse(now);
         boolean late = !now.isBefore(boot.wantedSince().plus(timeout()));
-        boolean patient = now.isBefore(since.plus(CandidateRoom.PATIENCE)) && !event.tooLarge();
+        boolean patient = now.isBefore(since.plus(MemoryLedger.FREEING_TIME)) && !event.tooLarge();
         boolean moves = !patient && !late && computes.claimRoomElsewhere(database, generation, 0);
         boolean refused = !patient && !moves && (late || event.tooLarge());
         boolean leaves = moves || refused;

@@ -1,13 +1,11 @@
 package io.spg99.lifecycle.database.scaling;
 
+import io.spg99.compute.capacity.MemoryLedger;
 import java.time.Duration;
 import java.time.Instant;
 
 /** Remembers how long the candidate of a handoff has been waiting for memory on its node. */
 public final class CandidateRoom {
-
-    /** A full node needs about this long to stop idle databases. A server that waits stays there for this time. */
-    public static final Duration PATIENCE = Duration.ofSeconds(2);
 
     /** The starts before it cannot explain a wait of this length. */
     private static final Duration LONG_WAIT = Duration.ofSeconds(5);
@@ -22,7 +20,7 @@ public final class CandidateRoom {
     boolean onAwaitsRoom(Instant now) {
         since = now.isBefore(since) ? now : since;
         last = now;
-        return !now.minus(PATIENCE).isBefore(since);
+        return !now.minus(MemoryLedger.FREEING_TIME).isBefore(since);
     }
 
     /** Returns true if the candidate has waited for long, and still does. */

@@ -14,8 +14,12 @@ public final class ClusterNodeProcess implements AutoCloseable {
     /** To whoever started it: start it again. */
     private static final int START_AGAIN = 75;
 
-    /** Several share the processors and live for minutes: the second compiler would cost them more than it gives. */
-    private static final List<String> OPTIONS = List.of("-Xmx320m", "-XX:TieredStopAtLevel=1");
+    /**
+     * Several nodes share the processors and live for minutes, so the second compiler would cost more than it gives.
+     * With the launcher's low priority, the first compiler would get almost no time while all nodes start.
+     */
+    private static final List<String> OPTIONS =
+            List.of("-Xmx320m", "-XX:TieredStopAtLevel=1", "-XX:CompilerThreadPriority=-15");
 
     private final List<String> wrapper;
     private final Path config;

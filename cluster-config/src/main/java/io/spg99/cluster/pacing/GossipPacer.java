@@ -22,16 +22,26 @@ import org.apache.pekko.cluster.ddata.Replicator$Internal$GossipTick$;
  * and this actor sends Pekko's own tick more often. It does the same for the receptionist, whose gossip brings a new
  * member up to date. It runs on every member.
  *
+ * <p>Members that do not agree soon are probably overloaded. More gossip would delay their heartbeats, and each late
+ * heartbeat changes the state again, so the cluster would never settle. The pacer therefore slows down.
+ *
  * <pre>
- * state     on                                      does
- * resting   any event of the cluster                gossips at once, and becomes active
- * active    a round, or an event                    gossips
- * active    3 s of settled rounds without an event rests
+ * state     on                                        does
+ * resting   any event of the cluster                  gossips at once, and becomes fast
+ * fast      a round                                   gossips
+ * fast      3 s of settled rounds without an event    rests
+ * fast      2 s of rounds without agreement           becomes slow
+ * slow      a round                                   gossips, and becomes fast if the members agree
  * </pre>
  */
 public final class GossipPacer {
 
     private static final Duration ROUND = Duration.ofMillis(100);
+
+    private static final Duration SLOW_ROUND = Duration.ofMillis(500);
+
+    /** Members that have processor time agree within a few rounds. */
+    static final int ROUNDS_TO_AGREE = 20;
 
     /** Pekko uses these ticks only while a member is down, or while fewer than half have seen the latest state. */
     private static final Duration SPEEDUP = Duration.ofMillis(40);
@@ -47,6 +57,7 @@ public final class GossipPacer {
     enum Message {
         CHANGED,
         ROUND,
+        SLOW_ROUND,
         SPEEDUP,
         RECEPTIONIST_ROUND
     }
@@ -56,6 +67,9 @@ public final class GossipPacer {
 
         /** Whether all members are up and reachable, and have seen the latest state. */
         boolean isSettled();
+
+        /** Whether all reachable members have seen the latest state. */
+        boolean isAgreed();
 
         void round();
 
@@ -98,7 +112,7 @@ public final class GossipPacer {
         timers.cancelAll();
         return Behaviors.receiveMessage(message -> switch (message) {
             case CHANGED -> begin();
-            case ROUND, SPEEDUP, RECEPTIONIST_ROUND -> Behaviors.same();
+            case ROUND, SLOW_ROUND, SPEEDUP, RECEPTIONIST_ROUND -> Behaviors.same();
         });
     }
 
@@ -107,34 +121,49 @@ public final class GossipPacer {
         timers.startTimerWithFixedDelay(Message.ROUND, ROUND);
         timers.startTimerWithFixedDelay(Message.SPEEDUP, SPEEDUP);
         timers.startTimerWithFixedDelay(Message.RECEPTIONIST_ROUND, RECEPTIONIST_ROUND);
-        return active(0, true);
+        return fast(0, 0);
     }
 
-    /** @param hurried an event has caused gossip since the last speedup tick; a change brings many events at once */
-    private Behavior<Message> active(int settledRounds, boolean hurried) {
+    private Behavior<Message> fast(int settledRounds, int roundsWithoutAgreement) {
         return Behaviors.receiveMessage(message -> switch (message) {
-            case CHANGED -> onChanged(hurried);
-            case ROUND -> onRound(gossip.isSettled() ? settledRounds + 1 : 0, hurried);
-            case SPEEDUP -> onSpeedup(settledRounds);
+            case CHANGED -> fast(0, roundsWithoutAgreement);
+            case ROUND ->
+                onRound(gossip.isSettled() ? settledRounds + 1 : 0, gossip.isAgreed() ? 0 : roundsWithoutAgreement + 1);
+            case SPEEDUP -> onSpeedup();
             case RECEPTIONIST_ROUND -> onReceptionistRound();
+            case SLOW_ROUND -> Behaviors.same();
         });
     }
 
-    private Behavior<Message> onChanged(boolean hurried) {
-        if (!hurried) {
-            gossip.round();
-        }
-        return active(0, true);
-    }
-
-    private Behavior<Message> onRound(int settledRounds, boolean hurried) {
+    private Behavior<Message> onRound(int settledRounds, int roundsWithoutAgreement) {
         gossip.round();
-        return settledRounds < SETTLED_ROUNDS ? active(settledRounds, hurried) : resting();
+        if (roundsWithoutAgreement >= ROUNDS_TO_AGREE) {
+            return slow();
+        }
+        return settledRounds < SETTLED_ROUNDS ? fast(settledRounds, roundsWithoutAgreement) : resting();
     }
 
-    private Behavior<Message> onSpeedup(int settledRounds) {
+    private Behavior<Message> slow() {
+        timers.cancelAll();
+        timers.startTimerWithFixedDelay(Message.SLOW_ROUND, SLOW_ROUND);
+        return Behaviors.receiveMessage(message -> switch (message) {
+            case SLOW_ROUND -> onSlowRound();
+            case CHANGED, ROUND, SPEEDUP, RECEPTIONIST_ROUND -> Behaviors.same();
+        });
+    }
+
+    private Behavior<Message> onSlowRound() {
+        if (gossip.isAgreed()) {
+            timers.cancelAll();
+            return begin();
+        }
+        gossip.round();
+        return Behaviors.same();
+    }
+
+    private Behavior<Message> onSpeedup() {
         gossip.speedup();
-        return active(settledRounds, false);
+        return Behaviors.same();
     }
 
     private Behavior<Message> onReceptionistRound() {
@@ -151,6 +180,14 @@ public final class GossipPacer {
                     && StreamSupport.stream(state.getMembers().spliterator(), false)
                             .allMatch(member -> member.status().equals(MemberStatus.up())
                                     && state.seenBy().contains(member.address()));
+        }
+
+        @Override
+        public boolean isAgreed() {
+            ClusterEvent.CurrentClusterState state = cluster.state();
+            return StreamSupport.stream(state.getMembers().spliterator(), false)
+                    .allMatch(member -> state.seenBy().contains(member.address())
+                            || state.unreachable().contains(member));
         }
 
         @Override

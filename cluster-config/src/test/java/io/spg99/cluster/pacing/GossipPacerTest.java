@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Test;
 class GossipPacerTest {
 
     private boolean settled;
+    private boolean agreed = true;
     private int rounds;
     private int otherTicks;
 
@@ -16,6 +17,11 @@ class GossipPacerTest {
         @Override
         public boolean isSettled() {
             return settled;
+        }
+
+        @Override
+        public boolean isAgreed() {
+            return agreed;
         }
 
         @Override
@@ -58,10 +64,30 @@ class GossipPacerTest {
         rounds = 0;
         pacer.run(Message.CHANGED);
         pacer.run(Message.CHANGED);
-        assertEquals(1, rounds, "the events of one change cause one round");
+        assertEquals(0, rounds, "gossip causes events, so events must not cause more gossip");
         assertEquals(GossipPacer.SETTLED_ROUNDS, gossipsIn(100));
         pacer.run(Message.SPEEDUP);
         pacer.run(Message.RECEPTIONIST_ROUND);
         assertEquals(2, otherTicks);
+    }
+
+    @Test
+    void membersThatDoNotAgreeGossipSlowlyUntilTheyDo() {
+        agreed = false;
+        pacer.run(Message.CHANGED);
+        assertEquals(GossipPacer.ROUNDS_TO_AGREE - 1, gossipsIn(GossipPacer.ROUNDS_TO_AGREE - 1));
+        pacer.run(Message.CHANGED);
+        assertEquals(1, gossipsIn(100), "an event does not begin the count again");
+
+        rounds = 0;
+        for (Message message : Message.values()) {
+            pacer.run(message);
+        }
+        assertEquals(1, rounds, "only the slow round gossips");
+        assertEquals(0, otherTicks);
+
+        agreed = true;
+        pacer.run(Message.SLOW_ROUND);
+        assertEquals(100, gossipsIn(100));
     }
 }

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -15,26 +16,26 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
+import org.apache.pekko.remote.FailureDetectorRegistry;
 
 /**
- * Guardian of a process that is one part of the platform and nothing else, a Safekeeper for instance: parent of that part, and
- * watcher of the cluster. A cluster without Database actors serves nobody, and those who began it may have begun another that
- * knows nothing of this one; so when no node that has them has been reachable for {@link #LONELY_LIMIT}, this ends, and the
- * ActorSystem with it. Being downed ends the ActorSystem too. Whoever started it starts it again.
+ * The guardian of a process that runs one part of the platform, such as a Safekeeper. It is the part's parent, and it
+ * watches the cluster. When the nodes with Database actors are lost, they may have formed a new cluster. This actor then
+ * ends its ActorSystem, as downing does, and {@link PartNode} joins again.
  *
  * <pre>
  * on                                                does
- * this member is up                                 says so
+ * this member is up                                 tells the listener
  * a node of role compute joined, or is back         stays
  * the last of them was removed, or is unreachable   begins to wait
- * waited for LONELY_LIMIT                           ends
- * the part ended                                    says so, ends
+ * waited for LONELY_LIMIT                           waits again if one of them answers heartbeats, and otherwise ends
+ * the part ended                                    tells the listener, and ends
  * </pre>
  */
 final class PartMember extends AbstractBehavior<PartMember.Message> {
 
     /** Longer than downing takes, so that a short silence does not make the part leave a working cluster. */
-    private static final Duration LONELY_LIMIT = Duration.ofSeconds(4);
+    static final Duration LONELY_LIMIT = Duration.ofSeconds(4);
 
     sealed interface Message {}
 
@@ -149,8 +150,25 @@ final class PartMember extends AbstractBehavior<PartMember.Message> {
     }
 
     private Behavior<Message> onLonely() {
+        if (hearsComputeNode()) {
+            timers.startSingleTimer(Lonely.INSTANCE, Lonely.INSTANCE, LONELY_LIMIT);
+            return this;
+        }
         getContext().getLog().info("part={} lost its cluster: no node that runs databases is left", name);
         return Behaviors.stopped();
+    }
+
+    /**
+     * A node counts as unreachable until the members that reported it are downed, even if they have ended. Downing waits
+     * for a stable membership, so parts that left and joined again because of such a report would prevent it for ever.
+     */
+    private boolean hearsComputeNode() {
+        var cluster = org.apache.pekko.cluster.Cluster.get(getContext().getSystem());
+        FailureDetectorRegistry<Address> detector = cluster.failureDetector();
+        return cluster.state().getUnreachable().stream()
+                .filter(member -> member.hasRole(Role.COMPUTE.word()))
+                .map(Member::address)
+                .anyMatch(address -> detector.isMonitoring(address) && detector.isAvailable(address));
     }
 
     private Behavior<Message> onPartEnded(Terminated ended) {

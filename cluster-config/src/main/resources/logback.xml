@@ -7,7 +7,7 @@
     <file>${spg99.log.dir:-${java.io.tmpdir}}/spg99.log</file>
     <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
       <fileNamePattern>${spg99.log.dir:-${java.io.tmpdir}}/spg99.%d{yyyy-MM-dd}.%i.log.gz</fileNamePattern>
-      <maxFileSize>32MB</maxFileSize>
+      <maxFileSize>8MB</maxFileSize>
       <maxHistory>14</maxHistory>
       <totalSizeCap>512MB</totalSizeCap>
     </rollingPolicy>

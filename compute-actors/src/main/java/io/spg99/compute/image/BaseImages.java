@@ -39,7 +39,9 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -83,6 +85,9 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** More than that are not kept when generations end. */
     private static final int MAX_SPARES = 16;
+
+    /** A spare beyond {@link #SPARES} is deleted after this time without use, so a peak of wakes leaves no files. */
+    private static final Duration SURPLUS_LIFETIME = Duration.ofMinutes(1);
 
     /** New spares wait until the start that used the last one is likely over: they compete for the same disk. */
     private static final Duration REFILL_DELAY = Duration.ofSeconds(1);
@@ -302,6 +307,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
      */
     @Override
     public void discard(String image, Path pgdata) throws IOException {
+        discard(image, pgdata, SURPLUS_LIFETIME);
+    }
+
+    void discard(String image, Path pgdata, Duration surplusLifetime) throws IOException {
         Cached cached = loaded.get(image);
         if (cached != null
                 && Files.isDirectory(pgdata)
@@ -313,13 +322,28 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 user.createPrivateDirectory(spare);
                 FileTree.moveContents(pgdata, spare);
                 FileTree.restore(cached.files(), spare);
-                cached.spares().add(spare);
+                // The newest spare is used first, so that the others stay unused and expire.
+                cached.spares().addFirst(spare);
+                refiller.schedule(
+                        () -> deleteIfSurplus(cached, spare), surplusLifetime.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("the node is stopping, so a spare image stays: spare={}", spare, e);
             } catch (FileSystemException e) {
                 LOG.debug("a directory cannot become a spare image: directory={}", pgdata, e);
                 FileTree.delete(spare);
             }
         }
         FileTree.delete(pgdata);
+    }
+
+    private static void deleteIfSurplus(Cached cached, Path spare) {
+        if (cached.spares().size() > SPARES && cached.spares().remove(spare)) {
+            try {
+                FileTree.delete(spare);
+            } catch (IOException e) {
+                LOG.warn("cannot delete a spare copy of the base image: spare={}", spare, e);
+            }
+        }
     }
 
     /** An image knows nothing of a timeline's writers. */

@@ -21,8 +21,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -249,8 +251,7 @@ class BaseImagesTest {
         TimelineBase base = platform.images().newBase(TIMELINE);
         Path directory = platform.directory("discard");
         Path pgdata = directory.resolve("pgdata");
-        try (BaseImages images =
-                new BaseImages(platform.binaries(), platform.user(), platform.objects(), directory.resolve("images"))) {
+        try (BaseImages images = imagesIn(directory)) {
             images.ensure();
             await().until(() -> images.spares(key) == 3);
             images.layOut(key, pgdata);
@@ -265,12 +266,8 @@ class BaseImagesTest {
             images.discard(key, pgdata);
 
             assertFalse(Files.exists(pgdata));
-            Path files = directory.resolve("images").resolve(key).resolve("files");
-            try (Stream<Path> spares = Files.list(files.getParent())) {
-                for (Path spare : spares.filter(f -> f.getFileName().toString().startsWith("spare-"))
-                        .toList()) {
-                    assertEquals(content(files), content(spare));
-                }
+            for (Path spare : spareDirectories(images, key)) {
+                assertEquals(content(images.files(key)), content(spare));
             }
             assertTrue(Files.isDirectory(directory), "links are not followed");
         }
@@ -278,19 +275,53 @@ class BaseImagesTest {
 
     @Test
     void givenADirectoryThatLacksAFile_whenDiscarded_thenItIsDeleted() throws Exception {
-        String key = platform.images().ensure();
-        TimelineBase base = platform.images().newBase(TIMELINE);
-        Path pgdata = platform.directory("lacks").resolve("pgdata");
-        platform.images().layOut(key, pgdata);
-        platform.images().materialize(key, base, pgdata);
-        await().until(() -> platform.images().spares(key) >= 3);
-        int before = platform.images().spares(key);
-        Files.delete(pgdata.resolve("global/pg_filenode.map"));
+        Path directory = platform.directory("lacks");
+        Path pgdata = directory.resolve("pgdata");
+        try (BaseImages images = imagesIn(directory)) {
+            String key = layOutAndAwaitSpares(images, pgdata);
+            Files.delete(pgdata.resolve("global/pg_filenode.map"));
 
-        platform.images().discard(key, pgdata);
+            images.discard(key, pgdata);
 
-        assertFalse(Files.exists(pgdata));
-        assertEquals(before, platform.images().spares(key));
+            assertFalse(Files.exists(pgdata));
+            assertEquals(3, images.spares(key));
+        }
+    }
+
+    @Test
+    void givenMoreThanThreeSpares_whenOneStaysUnused_thenItIsDeleted() throws Exception {
+        Path directory = platform.directory("surplus");
+        Path pgdata = directory.resolve("pgdata");
+        try (BaseImages images = imagesIn(directory)) {
+            String key = layOutAndAwaitSpares(images, pgdata);
+            images.discard(key, pgdata);
+            assertEquals(4, images.spares(key));
+            images.layOut(key, pgdata);
+
+            images.discard(key, pgdata, Duration.ZERO);
+
+            await().untilAsserted(
+                            () -> assertEquals(3, spareDirectories(images, key).size()));
+            assertEquals(3, images.spares(key));
+        }
+    }
+
+    private BaseImages imagesIn(Path directory) {
+        return new BaseImages(platform.binaries(), platform.user(), platform.objects(), directory.resolve("images"));
+    }
+
+    private static String layOutAndAwaitSpares(BaseImages images, Path pgdata) throws IOException {
+        String key = images.ensure();
+        images.layOut(key, pgdata);
+        await().until(() -> images.spares(key) == 3);
+        return key;
+    }
+
+    private static List<Path> spareDirectories(BaseImages images, String key) throws IOException {
+        try (Stream<Path> files = Files.list(images.files(key).getParent())) {
+            return files.filter(file -> file.getFileName().toString().startsWith("spare-"))
+                    .toList();
+        }
     }
 
     /** Every path below the directory, with what it holds. */

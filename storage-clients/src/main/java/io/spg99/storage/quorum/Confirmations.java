@@ -27,6 +27,8 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  * <p>An acknowledged commit is on two Safekeepers, so the second highest of three new answers includes it, and a quorum
  * has that position already. Of two answers, only the higher one is sure to include it. That position may be on one
  * Safekeeper only, and the request is answered when the quorum position has reached it.
+ *
+ * <p>A prepared generation can wait long for its writer. Until then, its recovery LSN includes all commits.
  */
 final class Confirmations {
 
@@ -73,8 +75,10 @@ final class Confirmations {
     void onHeard(Heard heard) {
         heard.positions().forEach(protocol::onReply);
         QuorumCommand.Confirm request = heard.request();
-        // A Safekeeper that has promised a later generation has ended the following.
-        Optional<QuorumEvent.Advanced> known = protocol.position(request.generation());
+        // A later generation may have commits of its own.
+        boolean superseded =
+                heard.positions().stream().anyMatch(position -> position.promised() > request.generation());
+        Optional<QuorumEvent.Advanced> known = superseded ? Optional.empty() : protocol.position(request.generation());
         Optional<Lsn> wanted = heard.wanted().or(() -> coveringAllCommits(heard.positions(), request.generation()));
         if (known.isEmpty() || wanted.isEmpty()) {
             request.replyTo().tell(Optional.empty());

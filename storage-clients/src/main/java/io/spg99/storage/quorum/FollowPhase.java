@@ -205,7 +205,7 @@ final class FollowPhase {
 
     Optional<QuorumEvent.Advanced> position(int followed) {
         QuorumDecision chosen = proposer.decision();
-        if (proposer.phase() != Phase.FOLLOWING || proposer.generation() != followed || chosen == null) {
+        if (!proposer.leads() || proposer.generation() != followed || chosen == null) {
             return Optional.empty();
         }
         Lsn end = proposer.quorumPosition();

@@ -58,7 +58,7 @@ public sealed interface QuorumCommand {
 
     /**
      * Asks the Safekeepers for a quorum position that includes every commit acknowledged before this request. The
-     * answer is empty unless they follow the writer of {@code generation}.
+     * answer is empty unless they are prepared for {@code generation}, or follow its writer.
      */
     record Confirm(int generation, ActorRef<Optional<QuorumEvent.Advanced>> replyTo) implements Private {}
 

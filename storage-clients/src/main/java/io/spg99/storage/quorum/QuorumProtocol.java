@@ -242,7 +242,7 @@ public final class QuorumProtocol {
 
     // ---- queries of the actor
 
-    /** Returns the quorum position as it was last heard, if the Safekeepers follow the writer of {@code followed}. */
+    /** Returns the quorum position as it was last heard, if generation {@code followed} is prepared or followed. */
     Optional<QuorumEvent.Advanced> position(int followed) {
         return following.position(followed);
     }

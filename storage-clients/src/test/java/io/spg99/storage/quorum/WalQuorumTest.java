@@ -491,13 +491,18 @@ class WalQuorumTest {
 
     /** Safekeepers that answer GetPosition with what {@code flushed} has for them at that time. */
     private void answerPositions(int promised, Map<SafekeeperId, Long> flushed) {
+        answerPositions(promised, 2, flushed);
+    }
+
+    private void answerPositions(int promised, int writtenBy, Map<SafekeeperId, Long> flushed) {
         for (SafekeeperId seat : SafekeeperId.ALL) {
             reachable.put(seat, kit.spawn(Behaviors.<SafekeeperCommand>receiveMessage(command -> {
                 flushed.forEach((id, end) -> {
                     if (command instanceof SafekeeperCommand.GetPosition get
                             && id.seat().equals(seat)) {
                         get.replyTo()
-                                .tell(new SafekeeperReply.Position(id, TIMELINE, promised, 2, at(end), true, false));
+                                .tell(new SafekeeperReply.Position(
+                                        id, TIMELINE, promised, writtenBy, at(end), true, false));
                     }
                 });
                 return Behaviors.same();
@@ -527,6 +532,22 @@ class WalQuorumTest {
 
         Awaitility.await().until(() -> confirm(2).equals(Optional.of(at(900))));
         assertEquals(Optional.empty(), confirm(3));
+    }
+
+    @Test
+    void givenAPreparedGenerationWithoutAWriter_thenItsBeginningIsConfirmedUntilALaterOneIsPromised() {
+        QuorumReply.Prepared prepared = prepared(2);
+        Map<SafekeeperId, Long> flushed = Map.of(SK1, 100L, SK2, 100L, SK3, 900L);
+        answerPositions(2, 1, flushed);
+
+        QuorumEvent.Advanced wal = Awaitility.await()
+                .until(() -> confirmedWal(2), Optional::isPresent)
+                .orElseThrow();
+        assertEquals(prepared.end(), wal.end());
+        assertEquals(prepared.history(), wal.history());
+
+        answerPositions(3, 1, flushed);
+        assertEquals(Optional.empty(), confirm(2));
     }
 
     @Test

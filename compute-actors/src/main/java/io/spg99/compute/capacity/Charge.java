@@ -25,7 +25,7 @@ public final class Charge {
     private boolean ending;
     private boolean resting;
 
-    /** Present for a tenant's writer. */
+    /** Present for a tenant's writer and for a replica. */
     private Optional<Relief> relief = Optional.empty();
 
     /** Empty if the database must not be stopped early. */
@@ -62,7 +62,7 @@ public final class Charge {
         });
     }
 
-    /** The server has become the writer of a tenant's database. */
+    /** The server has become the writer or a replica of a tenant's database. */
     public void serves(Relief offered) {
         ledger.change(() -> relief = Optional.of(offered));
     }
@@ -114,14 +114,15 @@ public final class Charge {
     }
 
     boolean isIdle(CapacitySettings settings, Instant now) {
-        return isMovable(now)
+        return relief.isPresent()
+                && !isLeaving(now)
                 && lastUsed.filter(
                                 used -> !used.plus(settings.earlySleepAfter()).isAfter(now))
                         .isPresent();
     }
 
     boolean isMovable(Instant now) {
-        return relief.isPresent() && !isLeaving(now);
+        return relief.filter(Relief::canMove).isPresent() && !isLeaving(now);
     }
 
     Instant idleSince() {

@@ -114,7 +114,7 @@ public final class MemoryLedger {
             idle += charge.isIdle(settings, now) || charge.isLeaving(now) ? charge.bytes(settings) : 0;
         }
         long wakes = waiting.stream()
-                .filter(charge -> charge.urgency != Urgency.GROWTH)
+                .filter(charge -> charge.urgency != Urgency.GROWTH && !isTooSmallFor(charge.need))
                 .count();
         return new Room(settings.size(), used, idle, (int) wakes);
     }
@@ -141,7 +141,7 @@ public final class MemoryLedger {
         return refusals;
     }
 
-    /** Returns how often the node has asked an idle database to stop. */
+    /** Returns how often the node has asked an idle server to stop. */
     public synchronized long earlySleeps() {
         return earlySleeps;
     }

@@ -176,6 +176,11 @@ public final class Placement
     }
 
     @Override
+    public boolean fitsNoNode(Profile profile) {
+        return places.stream().allMatch(place -> hints.isTooSmall(place.elsewhere(), profile));
+    }
+
+    @Override
     public boolean countsMemory(String databaseId, int generation) {
         return hints.isKnown(addressOf(databaseId, generation));
     }

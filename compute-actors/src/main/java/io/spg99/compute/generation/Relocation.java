@@ -35,6 +35,11 @@ public interface Relocation {
         return false;
     }
 
+    /** Returns true if a server of this profile would not fit on any compute node, even on an empty one. */
+    default boolean fitsNoNode(Profile profile) {
+        return false;
+    }
+
     /** Returns true if the generation's node understands {@link GenerationCommand.LastUsed}. */
     default boolean countsMemory(String databaseId, int generation) {
         return false;

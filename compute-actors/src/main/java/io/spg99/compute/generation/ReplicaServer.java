@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.capacity.Charge;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.NoRoomException;
+import io.spg99.compute.capacity.Relief;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.image.ReplicaSnapshot;
@@ -17,6 +18,7 @@ import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -126,6 +128,12 @@ public final class ReplicaServer {
         } catch (ExecutionException | TimeoutException e) {
             throw new NoRoomException(node.memory().whyNoRoom(spec.profile().need()), e);
         }
+    }
+
+    /** Lets a full node ask for this server's memory, unless {@code lastUsed} is empty. */
+    public void offerMemory(Optional<Instant> lastUsed, Relief relief) {
+        charge.serves(relief);
+        charge.lastUsed(lastUsed);
     }
 
     /** Tells the node how much memory a started server uses. Blocks. */

@@ -71,6 +71,10 @@ public final class RoomHints {
         return reported(node).map(room -> Math.min(room.size(), whole)).orElse(whole);
     }
 
+    boolean isTooSmall(Optional<Address> node, Profile profile) {
+        return reported(node).filter(room -> atStart(profile) > room.limit()).isPresent();
+    }
+
     boolean isKeptHere(String databaseId) {
         return peers.memoryHere()
                 .filter(ledger -> ledger.keepsMemoryFor(databaseId))

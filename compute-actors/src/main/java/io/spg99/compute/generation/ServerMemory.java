@@ -100,6 +100,11 @@ final class ServerMemory implements Relief {
     }
 
     @Override
+    public boolean canMove() {
+        return true;
+    }
+
+    @Override
     public void move(long bytes) {
         context.owner().tell(new GenerationEvent.MoveWanted(context.spec().generation(), bytes));
     }

@@ -11,9 +11,11 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,7 @@ import org.slf4j.LoggerFactory;
  * started, then every 100 ms               ask the server how far it has replayed; send Replayed
  * Renew                                    extend the lease; maintain the snapshot; send Logged
  * Follow                                   continue with the WAL of that generation
+ * it is unused, and its node is full       send SleepWanted
  * the server, its WAL or its hold fails    send Failed; stop
  * Stop, the owner is gone, the lease ends  stop
  * </pre>
@@ -62,11 +65,18 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
      * @param end      the quorum position
      * @param sources  the Safekeepers that serve the WAL, best first
      * @param snapshot the end of the newest snapshot
+     * @param lastUsed when a session last needed a replica; empty if it must not stop early, and from an earlier release
      */
-    public record Renew(Lsn end, List<WalSource> sources, Lsn snapshot) implements Command, ComputeMessage {
+    public record Renew(Lsn end, List<WalSource> sources, Lsn snapshot, Optional<Instant> lastUsed)
+            implements Command, ComputeMessage {
 
         public Renew {
             sources = List.copyOf(sources);
+            lastUsed = Objects.requireNonNullElse(lastUsed, Optional.empty());
+        }
+
+        public Renew(Lsn end, List<WalSource> sources, Lsn snapshot) {
+            this(end, sources, snapshot, Optional.empty());
         }
     }
 
@@ -182,6 +192,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         forwardLog();
         Lsn position = replayed;
         if (address.isPresent()) {
+            server.offerMemory(renew.lastUsed(), () -> begin.owner().tell(new ReplicaEvent.SleepWanted(begin.id())));
             runUnlessRunning(Step.MAINTAIN, () -> {
                 server.measure();
                 server.renewHold();

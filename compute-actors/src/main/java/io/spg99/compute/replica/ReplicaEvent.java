@@ -18,6 +18,9 @@ public sealed interface ReplicaEvent extends ComputeMessage {
     /** The server has answered a query. The first report comes when it has all commits from before its start. */
     record Replayed(String id, WriterAddress address, Lsn received, Lsn replayed) implements ReplicaEvent {}
 
+    /** The replica's node is full. This comes only after a {@link Replica.Renew} that had a time of last use. */
+    record SleepWanted(String id) implements ReplicaEvent {}
+
     /** Lines for the tenant's log. */
     record Logged(String id, List<LogLine> lines) implements ReplicaEvent {
 

@@ -51,6 +51,11 @@ class MemoryLedgerTest {
             }
 
             @Override
+            public boolean canMove() {
+                return true;
+            }
+
+            @Override
             public void move(long bytes) {
                 asked.add("move " + name + " " + bytes / MIB);
             }

@@ -117,9 +117,11 @@ public class GenerationMessagesTest {
                         "r1", KIT.<Replica.Command>createTestProbe().getRef()),
                 new ReplicaEvent.Replayed("r1", new WriterAddress("10.0.0.1", 5432, "/run/spg99"), END, Lsn.ZERO),
                 new ReplicaEvent.Logged("r1", List.of(new LogLine(Instant.EPOCH, "ERROR", "25006", 7, "refused"))),
+                new ReplicaEvent.SleepWanted("r1"),
                 new ReplicaEvent.Failed("r1", "the disk is full"),
                 new ReplicaEvent.Failed("r1", "no node has memory", true));
         for (ComputeMessage command : List.of(
+                new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO, Optional.of(Instant.EPOCH)),
                 new Replica.Renew(END, RECOVERY.sources(), Lsn.ZERO),
                 new Replica.Follow(RECOVERY),
                 Replica.Stop.INSTANCE)) {

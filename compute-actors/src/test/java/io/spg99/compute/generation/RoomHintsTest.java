@@ -1,6 +1,8 @@
 package io.spg99.compute.generation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.capacity.Room;
 import io.spg99.compute.capacity.Urgency;
@@ -37,6 +39,9 @@ class RoomHintsTest {
 
     @Test
     void onlyANodeThatReportsItsSizeCanBeTooSmall() {
+        assertFalse(hints(Optional.empty()).isTooSmall(PEER, Profile.L1));
+        assertFalse(hints(Optional.of(new Room(150 * MIB, 150 * MIB, 0, 0))).isTooSmall(PEER, Profile.L1));
+        assertTrue(hints(Optional.of(new Room(140 * MIB, 0, 0, 0))).isTooSmall(PEER, Profile.L1));
         assertEquals(RoomHints.Fit.UNKNOWN, hints(Optional.empty()).fit(PEER, 100, Urgency.WAKE));
         assertEquals(512 * MIB, hints(Optional.empty()).sizeFor(PEER, Profile.L1));
         assertEquals(512 * MIB, hints(Optional.of(new Room(900 * MIB, 0, 0, 0))).sizeFor(PEER, Profile.L1));

@@ -489,7 +489,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
         renaming = new Renaming(actor, stopping, status);
-        fullNode = new FullNode(actor, computes, pools, demand, stopping, moving);
+        fullNode = new FullNode(actor, computes, pools, demand, replicas, stopping, moving);
         computeEvents = new ComputeEventHandler(
                 actor,
                 computes,
@@ -714,7 +714,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
                     demand.onLease(database, lease.command());
                     fullNode.reportUse(database);
                 });
-            case FromReaders readers -> runNow(() -> replicas.onDemand(database, readers.demand()));
+            case FromReaders readers ->
+                runNow(() -> {
+                    replicas.onDemand(database, readers.demand());
+                    fullNode.reportUse(database);
+                });
             case Move move -> runNow(() -> moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);
@@ -731,7 +735,11 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case GenerationTerminated dead ->
                 perform(database, computeEvents.onTerminated(database, dead.generation()));
             case PoolsTerminated dead -> runNow(() -> pools.onTerminated(dead.dead()));
-            case ReplicasTerminated dead -> runNow(() -> replicas.onTerminated(dead.dead()));
+            case ReplicasTerminated dead ->
+                runNow(() -> {
+                    replicas.onTerminated(dead.dead());
+                    fullNode.onReplicasEnded(database);
+                });
             case ReplicaStatus reported ->
                 runNow(() -> replicas.onStatus(reported, () -> projection.project(database)));
             case QuorumTerminated dead -> perform(database, storageEvents.onQuorumTerminated(database, dead.dead()));

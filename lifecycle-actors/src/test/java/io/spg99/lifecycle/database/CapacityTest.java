@@ -71,6 +71,15 @@ class CapacityTest {
         world.prepared(world.expectPrepare(2));
     }
 
+    private void beginReadSession() {
+        Tunables tunables = new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
+        world.database.tell(
+                new Database.Change(tunables.with(new Readers(false, 1)), Optional.empty(), world.replies.getRef()));
+        world.accepted();
+        world.database.tell(new Database.FromReaders(
+                new ReplicaDemand("gw1", 1, 1, 1, List.of(), KIT.system().ignoreRef())));
+    }
+
     @Test
     void givenAFullCluster_whenAWakeHasWaitedForTheTimeout_thenItsClientsGet53000AndLaterOnesMayTry() {
         beginWake();
@@ -84,6 +93,7 @@ class CapacityTest {
         LeaseEvent.Refused refused =
                 world.expectPools(PoolsCommand.Refuse.class).answer();
         assertEquals("53000", refused.sqlState());
+        assertEquals(1, world.refusals.get());
         assertEquals("database \"app\" cannot wake, because " + REASON, refused.message());
         world.expectPools(PoolsCommand.Admit.class);
         world.expectState("stopped");
@@ -95,12 +105,7 @@ class CapacityTest {
 
     @Test
     void givenAWakeForAReadSession_whenItIsRefused_thenTheDatabaseStaysStopped() {
-        Tunables tunables = new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
-        world.database.tell(
-                new Database.Change(tunables.with(new Readers(false, 1)), Optional.empty(), world.replies.getRef()));
-        world.accepted();
-        world.database.tell(new Database.FromReaders(
-                new ReplicaDemand("gw1", 1, 1, 1, List.of(), KIT.system().ignoreRef())));
+        beginReadSession();
         world.prepared(world.expectPrepare(2));
 
         world.say(new GenerationEvent.AwaitsRoom(2, REASON, true));
@@ -120,6 +125,7 @@ class CapacityTest {
         world.ended(2, "killed on request");
 
         assertTrue(world.expectPools(PoolsCommand.Refuse.class).answer().hint().contains("smaller size"));
+        assertEquals(0, world.refusals.get());
     }
 
     @Test
@@ -176,6 +182,22 @@ class CapacityTest {
     }
 
     @Test
+    void givenReadersThatHaveLeft_whenTheNodeIsFull_thenTheReplicasEndAndTheWriterSleepsAfterThem() {
+        world.wake(2);
+        world.countsMemory.set(true);
+        GenerationCommand.LastUsed read = new GenerationCommand.LastUsed(Optional.of(world.clock.instant()));
+        beginReadSession();
+        world.generation.expectMessage(read);
+        world.timePasses(Duration.ofSeconds(15));
+
+        world.say(new GenerationEvent.SleepWanted(2));
+
+        world.generation.expectMessage(read);
+        world.say(new PoolsEvent.Idle(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    @Test
     void givenANodeThatCountsMemory_thenItLearnsOfEachUseAndOfNever() {
         world.wake(2);
         world.countsMemory.set(true);
@@ -191,6 +213,42 @@ class CapacityTest {
         world.say(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
 
         world.generation.expectMessage(new GenerationCommand.LastUsed(Optional.empty()));
+    }
+
+    @Test
+    void givenSmallNodes_thenADatabaseMayShrinkButNotGrowBeyondThem() {
+        world.database.tell(new Database.Scale(Profile.L3, world.replies.getRef()));
+        world.accepted();
+        world.hasSmallNodes.set(true);
+        world.database.tell(new Database.Scale(Profile.L2, world.replies.getRef()));
+        world.accepted();
+        Tunables tunables = new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L3, PoolMode.TRANSACTION);
+
+        world.database.tell(new Database.Scale(Profile.L3, world.replies.getRef()));
+        world.database.tell(new Database.Change(tunables, Optional.of(Profile.L3), world.replies.getRef()));
+
+        world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        assertEquals(2, count(DatabaseEvent.SizeChanged.class));
+    }
+
+    @Test
+    void givenSmallNodes_thenTheAutoscalerWaitsForALargerOne() {
+        world.wake(2);
+        world.hasSmallNodes.set(true);
+        Tunables larger = new Tunables(Duration.ofMinutes(5), true, Profile.L3, Profile.L3, PoolMode.TRANSACTION);
+        world.database.tell(new Database.Change(larger, Optional.empty(), world.replies.getRef()));
+        world.accepted();
+        GenerationEvent.Load load = new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0);
+
+        world.report(load);
+        assertEquals(0, count(DatabaseEvent.ProfileChosen.class));
+
+        world.hasSmallNodes.set(false);
+        world.say(load);
+        assertEquals(
+                Profile.L3,
+                world.expectWritten(DatabaseEvent.HandoffStarted.class).profile());
     }
 
     @Test

@@ -130,6 +130,9 @@ final class World {
     /** Whether the writer's node wants to know when the database was last used. */
     final AtomicBoolean countsMemory = new AtomicBoolean();
 
+    final AtomicBoolean hasSmallNodes = new AtomicBoolean();
+    final AtomicInteger refusals = new AtomicInteger();
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -206,6 +209,16 @@ final class World {
                                     io.spg99.compute.generation.Profile profile,
                                     long atLeast) {
                                 return hasRoomElsewhere.get();
+                            }
+
+                            @Override
+                            public boolean fitsNoNode(io.spg99.compute.generation.Profile profile) {
+                                return hasSmallNodes.get();
+                            }
+
+                            @Override
+                            public void countRefusal() {
+                                refusals.incrementAndGet();
                             }
 
                             @Override

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.replica.ReplicasChild;
 import io.spg99.lifecycle.database.scaling.Moving;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
@@ -32,6 +33,7 @@ public final class FullNode {
     private final Computes computes;
     private final PoolsChild pools;
     private final ClientDemand demand;
+    private final ReplicasChild replicas;
     private final Stopping stopping;
     private final Moving moving;
 
@@ -49,12 +51,14 @@ public final class FullNode {
             Computes computes,
             PoolsChild pools,
             ClientDemand demand,
+            ReplicasChild replicas,
             Stopping stopping,
             Moving moving) {
         this.actor = actor;
         this.computes = computes;
         this.pools = pools;
         this.demand = demand;
+        this.replicas = replicas;
         this.stopping = stopping;
         this.moving = moving;
     }
@@ -69,8 +73,7 @@ public final class FullNode {
         if (told.filter(last -> last.generation() == generation).isEmpty()) {
             servingSince = actor.now();
         }
-        boolean staysAwake =
-                database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed() || demand.hasReplicas();
+        boolean staysAwake = database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed();
         // The client that has woken the database may have asked long before it could begin.
         Instant used = demand.lastUsed().filter(servingSince::isBefore).orElse(servingSince);
         Told now = new Told(generation, staysAwake ? Optional.empty() : Optional.of(used));
@@ -83,7 +86,14 @@ public final class FullNode {
     /** Only the pools know whether a client is busy at this moment. */
     public void onSleepWanted() {
         sleepWanted = actor.now();
+        replicas.retireUnused();
         pools.tell(PoolsCommand.ReportIfIdle.INSTANCE);
+    }
+
+    /** The node takes a writer that has not stopped for one in use, so it must hear the time of the last use again. */
+    public void onReplicasEnded(Existing database) {
+        told = told.map(last -> new Told(last.generation(), Optional.empty()));
+        reportUse(database);
     }
 
     public Step.Go onIdle(Existing database, Idle idle) {

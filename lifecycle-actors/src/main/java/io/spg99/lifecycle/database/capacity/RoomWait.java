@@ -83,7 +83,10 @@ public final class RoomWait {
         boot.forget();
         demand.clearInterrupted();
         replicas.end();
-        actor.services().relocation().countRefusal();
+        // Health takes a counted refusal for a full cluster, but an empty one refuses such a size too.
+        if (!last.tooLarge()) {
+            actor.services().relocation().countRefusal();
+        }
         String refusal = "the wake was refused, because " + last.reason();
         return Step.go(
                 refusal,

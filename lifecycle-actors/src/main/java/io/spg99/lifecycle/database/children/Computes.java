@@ -13,6 +13,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.model.Limits;
+import io.spg99.lifecycle.model.Profile;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -164,6 +165,14 @@ public final class Computes {
                         database.made().image(),
                         actor.services().profiles().apply(database.chosenProfile()),
                         atLeast);
+    }
+
+    /** The next wake would get the chosen profile too, so such growth would leave the database unable to wake. */
+    public boolean wouldOutgrowAllNodes(Existing database, Profile profile) {
+        return profile.compareTo(database.chosenProfile()) > 0
+                && actor.services()
+                        .relocation()
+                        .fitsNoNode(actor.services().profiles().apply(profile));
     }
 
     /** Puts an event of a child into the actor's mailbox again. */

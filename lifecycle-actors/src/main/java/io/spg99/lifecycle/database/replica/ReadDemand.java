@@ -4,9 +4,11 @@ import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
@@ -46,6 +48,15 @@ final class ReadDemand {
                     .removeIf(at -> at.plus(idleTimeout).isBefore(now)
                             && at.plus(SHORTEST_IDLE).isBefore(now));
         }
+    }
+
+    /** Gives up the replicas that no session needs now, without waiting for the idle timeout. */
+    void expireEarly(Instant now) {
+        expire(SHORTEST_IDLE, now);
+    }
+
+    Optional<Instant> lastNeeded() {
+        return neededAt.values().stream().max(Comparator.naturalOrder());
     }
 
     int replicas() {

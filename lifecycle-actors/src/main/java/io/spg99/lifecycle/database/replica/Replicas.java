@@ -100,6 +100,11 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
             Lsn snapshot)
             implements Command {}
 
+    /** The writer's node is full, and the writer can sleep only after its replicas. */
+    enum SleepWanted implements Command {
+        INSTANCE
+    }
+
     private record FromReplica(ReplicaEvent event) implements Command {}
 
     private record FromQuorum(QuorumReply reply) implements Command {}
@@ -179,6 +184,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
         switch (command) {
             case FromGateway from -> onDemand(from.demand());
             case Facts changed -> facts = changed;
+            case SleepWanted wanted -> demand.expireEarly(now);
             case FromReplica from -> onEvent(from.event());
             case FromQuorum from -> onQuorum(from.reply());
             case Confirmed confirmed -> onConfirmed(confirmed);
@@ -211,6 +217,7 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
             case ReplicaEvent.Begun begun -> onBegun(known, begun.replica());
             case ReplicaEvent.Replayed replayed -> known.ifPresent(replica -> onReplayed(replica, replayed));
             case ReplicaEvent.Logged logged -> services.catalog().logged(databaseId, logged.lines());
+            case ReplicaEvent.SleepWanted wanted -> demand.expireEarly(now);
             case ReplicaEvent.Failed failed -> known.ifPresent(replica -> onFailed(replica, failed));
         }
     }
@@ -252,7 +259,8 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     }
 
     private void onRenew() {
-        Replica.Renew renew = new Replica.Renew(quorum.end(), facts.sources(), facts.snapshot());
+        Optional<Instant> lastUsed = facts.idleTimeout().isZero() ? Optional.empty() : demand.lastNeeded();
+        Replica.Renew renew = new Replica.Renew(quorum.end(), facts.sources(), facts.snapshot(), lastUsed);
         replicas.values().forEach(replica -> replica.tell(renew));
         quorum.forgetUpTo(those(replica -> replica.retiredAt().isEmpty()).stream()
                 .map(replica ->

@@ -128,6 +128,11 @@ public final class ReplicasChild {
         });
     }
 
+    /** Unlike {@link #end}, this lets a transaction finish that has just begun. */
+    public void retireUnused() {
+        child.ifPresent(running -> running.ref().tell(Replicas.SleepWanted.INSTANCE));
+    }
+
     private static boolean endsReplicas(DatabaseEvent event) {
         return event instanceof DatabaseEvent.StoppingStarted
                 || event instanceof DatabaseEvent.WakeFailed

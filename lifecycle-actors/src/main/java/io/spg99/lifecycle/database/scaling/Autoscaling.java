@@ -15,6 +15,8 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.ProfileChosen;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.model.Profile;
+import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.Optional;
 
 /**
@@ -75,8 +77,17 @@ public final class Autoscaling {
         // Growth that waits for memory is withdrawn when the load has gone, but it is not raised further.
         return decision.profile()
                 .filter(profile -> steady || profile.compareTo(database.chosenProfile()) < 0)
+                .flatMap(profile -> largestPossible(database, profile))
                 .map(profile -> choose(profile, decision.explanation()))
                 .orElse(Step.NOTHING);
+    }
+
+    /** Returns empty if no node can hold a larger server than the database has. */
+    private Optional<Profile> largestPossible(Existing database, Profile wanted) {
+        return EnumSet.range(Profile.L1, wanted).stream()
+                .filter(profile -> !computes.wouldOutgrowAllNodes(database, profile))
+                .max(Comparator.naturalOrder())
+                .filter(profile -> profile != database.chosenProfile());
     }
 
     /** Persists the profile of the next writer. A handoff then replaces a writer that has another one. */

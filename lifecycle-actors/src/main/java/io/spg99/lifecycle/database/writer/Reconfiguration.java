@@ -46,6 +46,10 @@ public final class Reconfiguration {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(change.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
+        Profile wanted = change.size().orElse(database.chosenProfile());
+        if (computes.wouldOutgrowAllNodes(database, wanted)) {
+            return actor.reply(change.replyTo(), tooLarge(wanted));
+        }
         List<DatabaseEvent> events = new ArrayList<>();
         events.add(new TunablesChanged(change.tunables(), actor.now()));
         change.size().filter(size -> !hasOrIsGetting(database, size)).ifPresent(size -> {
@@ -67,6 +71,9 @@ public final class Reconfiguration {
         if (database.lifecycle() == Lifecycle.DELETING) {
             return actor.reply(scale.replyTo(), new DatabaseReply.Conflict("the database is being deleted"));
         }
+        if (computes.wouldOutgrowAllNodes(database, scale.profile())) {
+            return actor.reply(scale.replyTo(), tooLarge(scale.profile()));
+        }
         handoff.clearFailures();
         List<DatabaseEvent> events = List.of(
                 new SizeChanged(scale.profile(), actor.now()),
@@ -74,6 +81,11 @@ public final class Reconfiguration {
         Step.Go step = new Step.Go(
                 scale.profile() + " chosen: " + ASKED_FOR, events, state -> actor.tellSelf(Proceed.INSTANCE));
         return status.acceptAfter(step, scale.replyTo());
+    }
+
+    private static DatabaseReply tooLarge(Profile size) {
+        return new DatabaseReply.Conflict("no compute node has enough memory to start a server of size " + size
+                + ": choose a smaller size, or add a larger node");
     }
 
     /** The stored size alone does not tell: the autoscaler may have chosen another profile, or a handoff failed. */

@@ -181,6 +181,21 @@ class ReplicasTest {
     }
 
     @Test
+    void givenAFullNode_thenAReplicaEndsBeforeItsIdleTimeoutOnlyIfItIsUnused() {
+        Agent agent = expectStart().report();
+        agent.begin().owner().tell(new ReplicaEvent.SleepWanted(agent.id()));
+        pass(3, agent::report, 0);
+        assertEquals(List.of(agent.id()), usable(ask(0)));
+
+        agent.begin().owner().tell(new ReplicaEvent.SleepWanted(agent.id()));
+
+        assertEquals(List.of(), usable(ask(0)));
+        pass(2, agent::report, 0);
+        ask(0);
+        agent.commands().expectMessage(Replica.Stop.INSTANCE);
+    }
+
+    @Test
     void givenANewGeneration_whenItsReplicaIsReady_thenTheOldOneFinishesItsTransactionsWithinTheLimit() {
         Agent old = expectStart().report();
         replicas.tell(facts(1, 3));

@@ -184,26 +184,28 @@ public final class BucketProbe implements AutoCloseable {
                 new Fault(
                         "the bucket is not in the region " + settings.region(),
                         "set %sregion to %s".formatted(S3, region.orElse("the bucket's region")));
-            case String other
-            when action.equals("write") && settings.encryption().isPresent() && refusal.statusCode() != SERVER_BUSY ->
+            default -> refusedWithOtherCode(action, refusal, code);
+        };
+    }
+
+    private Fault refusedWithOtherCode(String action, S3Exception refusal, String code) {
+        if (action.equals("write") && settings.encryption().isPresent() && refusal.statusCode() != SERVER_BUSY) {
+            return new Fault(
+                    "the server refuses to write an encrypted object, with status %d %s"
+                            .formatted(refusal.statusCode(), code)
+                            .strip(),
+                    ("check %sencryption and kms-key-id, that the server has that key, and that the credentials"
+                                    + " have s3:PutObject, kms:GenerateDataKey and kms:Decrypt")
+                            .formatted(S3));
+        }
+        return switch (refusal.statusCode()) {
+            case S3ObjectStore.NOT_IMPLEMENTED ->
+                action.equals("write") ? noConditionalWrites() : unexpected(action, refusal, code);
+            case FORBIDDEN ->
                 new Fault(
-                        "the server refuses to write an encrypted object, with status %d %s"
-                                .formatted(refusal.statusCode(), other)
-                                .strip(),
-                        ("check %sencryption and kms-key-id, that the server has that key, and that the credentials"
-                                        + " have s3:PutObject, kms:GenerateDataKey and kms:Decrypt")
-                                .formatted(S3));
-            default ->
-                switch (refusal.statusCode()) {
-                    case S3ObjectStore.NOT_IMPLEMENTED ->
-                        action.equals("write") ? noConditionalWrites() : unexpected(action, refusal, code);
-                    case FORBIDDEN ->
-                        new Fault(
-                                "the credentials may not %s objects in the bucket %s"
-                                        .formatted(action, settings.bucket()),
-                                "allow them s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject");
-                    default -> unexpected(action, refusal, code);
-                };
+                        "the credentials may not %s objects in the bucket %s".formatted(action, settings.bucket()),
+                        "allow them s3:ListBucket, s3:GetObject, s3:PutObject and s3:DeleteObject");
+            default -> unexpected(action, refusal, code);
         };
     }
 

@@ -6,14 +6,9 @@ import java.time.Duration;
 /** Limits of waits in tests. */
 public final class Limits {
 
-    /**
-     * For an event that must happen: only a hang reaches it, also on a slow and busy machine. It stays below the five
-     * minutes after which the product itself stops an idle database or cancels a statement, so that those timeouts
-     * cannot satisfy a wait.
-     */
-    public static final Duration HANG = Duration.ofMinutes(2);
+    public static final Duration HANG = io.spg99.testing.rules.Limits.HANG;
 
-    public static final int HANG_SECONDS = Math.toIntExact(HANG.toSeconds());
+    public static final int HANG_SECONDS = io.spg99.testing.rules.Limits.HANG_SECONDS;
 
     /**
      * Settings for nodes that run beside other tests, which delay their heartbeats. Only {@code -Plong} gives them the

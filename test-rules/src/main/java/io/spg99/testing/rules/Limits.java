@@ -1,0 +1,18 @@
+package io.spg99.testing.rules;
+
+import java.time.Duration;
+
+/** Limits of waits in the tests of every module. */
+public final class Limits {
+
+    /**
+     * For an event that must happen: only a hang reaches it, also on a slow and busy machine. It stays below the five
+     * minutes after which the product itself stops an idle database or cancels a statement, so that those timeouts
+     * cannot satisfy a wait.
+     */
+    public static final Duration HANG = Duration.ofMinutes(2);
+
+    public static final int HANG_SECONDS = Math.toIntExact(HANG.toSeconds());
+
+    private Limits() {}
+}

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -45,7 +46,7 @@ class ExportBranchTest {
             name = branch.name().database();
             branch.create(Moment.NOW, SOON);
 
-            assertTrue(createdAndRenewedTwice.await(1, TimeUnit.MINUTES));
+            assertTrue(createdAndRenewedTwice.await(HANG_SECONDS, TimeUnit.SECONDS));
         }
 
         assertEquals("PATCH " + LIST + "/" + name, platform.changes.get(2));

@@ -1,5 +1,8 @@
 package io.spg99.testing;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
@@ -65,7 +68,7 @@ public final class RunningPostgres {
 
     /** A fast shutdown that hangs fails the test before it would be turned into an immediate one. */
     public void stop(PostgresProcess.Stop how) throws IOException {
-        await(process.stop(how, TestServers.LIMIT.multipliedBy(2)), "stop");
+        await(process.stop(how, HANG.multipliedBy(2)), "stop");
     }
 
     /** Kills the postmaster. Its children end when they notice. */
@@ -76,7 +79,7 @@ public final class RunningPostgres {
 
     private void await(CompletionStage<?> event, String verb) throws IOException {
         try {
-            event.toCompletableFuture().get(TestServers.LIMIT.toSeconds(), TimeUnit.SECONDS);
+            event.toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted while waiting for PostgreSQL to " + verb, e);

@@ -1,5 +1,7 @@
 package io.spg99.testing;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -12,7 +14,6 @@ import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,9 +26,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * them once. Servers and directories that tests leave behind are removed when the JVM ends.
  */
 public final class TestServers {
-
-    /** Only a program that hangs takes this long. */
-    static final Duration LIMIT = Duration.ofMinutes(2);
 
     private static final int PORT_ATTEMPTS = 5;
     private static final TestServers SHARED = new TestServers();
@@ -98,7 +96,7 @@ public final class TestServers {
         List<String> command = new ArrayList<>();
         command.add(binaries.program(program).toString());
         command.addAll(arguments);
-        Programs.run(user, command, PostgresProcess.environment(), input, LIMIT);
+        Programs.run(user, command, PostgresProcess.environment(), input, HANG);
     }
 
     /** Starts a server and waits until it accepts connections. The settings override postgresql.conf. */

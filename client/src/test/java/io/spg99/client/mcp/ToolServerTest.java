@@ -1,5 +1,6 @@
 package io.spg99.client.mcp;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -29,8 +30,6 @@ import org.junit.jupiter.api.Test;
 
 /** What a client gets for lines that the official client never sends, and for answers of any size. */
 class ToolServerTest {
-
-    private static final int HANG_SECONDS = 120;
 
     private static final String HANDSHAKE = """
             {"jsonrpc":"2.0","id":0,"method":"initialize","params":{"protocolVersion":"2025-06-18",\

@@ -6,15 +6,12 @@ import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 @Slow
 class PausesTest {
-
-    private static final Duration HANG = Duration.ofMinutes(2);
 
     private static boolean isStopped(ProcessHandle process) throws IOException {
         return Files.readString(Path.of("/proc/" + process.pid() + "/status")).contains("State:\tT");
@@ -25,11 +22,11 @@ class PausesTest {
         Process program = new ProcessBuilder("sh", "-c", "cat; exit 7").start();
         AtomicBoolean pause = new AtomicBoolean();
         try (Background<Integer> status = new Background<>("waiting", () -> Pauses.await(program, pause::get))) {
-            Awaitility.await().atMost(HANG).until(() -> program.children().count() == 1);
+            Awaitility.await().until(() -> program.children().count() == 1);
             ProcessHandle worker = program.children().findFirst().orElseThrow();
 
             pause.set(true);
-            Awaitility.await().atMost(HANG).until(() -> isStopped(program.toHandle()) && isStopped(worker));
+            Awaitility.await().until(() -> isStopped(program.toHandle()) && isStopped(worker));
             program.getOutputStream().close();
             pause.set(false);
 

@@ -1,5 +1,6 @@
 package io.spg99.cluster.cli;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -42,7 +43,7 @@ class MainTest {
                 .start();
 
         try {
-            assertTrue(program.waitFor(1, TimeUnit.MINUTES), "its thread keeps it alive");
+            assertTrue(program.waitFor(HANG_SECONDS, TimeUnit.SECONDS), "its thread keeps it alive");
             String said = Files.readString(output);
             assertEquals(1, program.exitValue(), said);
             assertTrue(said.contains("spg99: failed: java.lang.NoClassDefFoundError: of/a/damaged/Jar"), said);

@@ -13,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.SocketFactory;
@@ -81,16 +80,13 @@ class CutConnectionTest {
                 "",
                 getClass().getClassLoader());
         try {
-            Awaitility.await()
-                    .atMost(Duration.ofSeconds(30))
-                    .ignoreExceptionsInstanceOf(SQLException.class)
-                    .until(() -> {
-                        try (Connection connection = pool.createConnection();
-                                ResultSet row = connection.createStatement().executeQuery("SELECT 1")) {
-                            assertEquals(Connection.TRANSACTION_READ_COMMITTED, connection.getTransactionIsolation());
-                            return row.next();
-                        }
-                    });
+            Awaitility.await().ignoreExceptionsInstanceOf(SQLException.class).until(() -> {
+                try (Connection connection = pool.createConnection();
+                        ResultSet row = connection.createStatement().executeQuery("SELECT 1")) {
+                    assertEquals(Connection.TRANSACTION_READ_COMMITTED, connection.getTransactionIsolation());
+                    return row.next();
+                }
+            });
             assertTrue(CUT.get(), "a connection was cut");
         } finally {
             pool.close();

@@ -1,5 +1,6 @@
 package io.spg99.cluster.journal;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -73,7 +74,7 @@ class PatientJournalTest {
     @AfterAll
     static void stop() throws Exception {
         system.terminate();
-        system.getWhenTerminated().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        system.getWhenTerminated().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         postgres.close();
     }
 
@@ -95,7 +96,7 @@ class PatientJournalTest {
     }
 
     private static Object answer() throws InterruptedException {
-        Object answer = ANSWERS.poll(60, TimeUnit.SECONDS);
+        Object answer = ANSWERS.poll(HANG_SECONDS, TimeUnit.SECONDS);
         if (answer == null) {
             throw new AssertionError("the journal does not answer");
         }

@@ -1,5 +1,8 @@
 package io.spg99.cluster.journal;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -15,7 +18,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 public final class TestJournal implements AutoCloseable {
 
     public static final String USER = "spg99";
-    private static final Duration LIMIT = Duration.ofSeconds(60);
 
     private final Path directory;
     private final PostgresProcess.Launch launch;
@@ -45,7 +46,7 @@ public final class TestJournal implements AutoCloseable {
                         "--auth=trust")),
                 PostgresProcess.environment(),
                 "",
-                LIMIT);
+                HANG);
         port = FreePort.on(InetAddress.getLoopbackAddress());
         launch = new PostgresProcess.Launch(
                 binaries,
@@ -64,7 +65,7 @@ public final class TestJournal implements AutoCloseable {
         PostgresProcess started = PostgresProcess.start(launch);
         started.ready()
                 .toCompletableFuture()
-                .orTimeout(LIMIT.toSeconds(), TimeUnit.SECONDS)
+                .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
                 .join();
         return started;
     }

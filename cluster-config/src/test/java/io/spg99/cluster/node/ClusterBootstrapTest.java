@@ -37,8 +37,6 @@ class ClusterBootstrapTest {
 
     private static final String HOST = "127.0.0.1";
 
-    private static final Duration LIMIT = Duration.ofSeconds(40);
-
     /** Longer than a first node waits for others. */
     private static final Duration SOME_LOOKS = Duration.ofSeconds(8);
 
@@ -96,13 +94,13 @@ class ClusterBootstrapTest {
     }
 
     private static void await(java.util.concurrent.Callable<Boolean> condition) {
-        Awaitility.await().atMost(LIMIT).until(condition);
+        Awaitility.await().until(condition);
     }
 
     @Test
     void givenNewNodes_thenTheFirstBeginsAndTheOthersJoin() throws IOException {
         ActorSystem<?> second = start(1);
-        Awaitility.await().during(SOME_LOOKS).atMost(LIMIT).until(() -> !isUp(second));
+        Awaitility.await().during(SOME_LOOKS).until(() -> !isUp(second));
         ActorSystem<?> first = start(0);
         await(() -> isUp(first) && isUp(second) && members(first) == 2);
         await(() -> Files.exists(file(1)) && new TreeSet<>(Files.readAllLines(file(1))).size() == 2);
@@ -114,7 +112,7 @@ class ClusterBootstrapTest {
             Files.write(file(node), seeds());
         }
         ActorSystem<?> third = start(2);
-        Awaitility.await().during(SOME_LOOKS).atMost(LIMIT).until(() -> !isUp(third));
+        Awaitility.await().during(SOME_LOOKS).until(() -> !isUp(third));
         ActorSystem<?> second = start(1);
         await(() -> isUp(second) && isUp(third));
         assertEquals(2, members(second));
@@ -133,7 +131,7 @@ class ClusterBootstrapTest {
         ActorSystem<?> third = start(2);
         await(() -> isUp(second) && isUp(third));
         ActorSystem<?> first = start(0, List.of(seeds().getFirst()));
-        Awaitility.await().during(SOME_LOOKS).atMost(LIMIT).until(() -> !isUp(first));
+        Awaitility.await().during(SOME_LOOKS).until(() -> !isUp(first));
         Cluster.get(first)
                 .manager()
                 .tell(Join.create(Cluster.get(second).selfMember().address()));

@@ -101,7 +101,6 @@ class NodeRegistryTest {
 
     private static void await(ThrowingRunnable assertion) {
         Awaitility.await()
-                .atMost(Duration.ofMinutes(2))
                 .pollInterval(Duration.ofMillis(20))
                 .ignoreExceptions()
                 .untilAsserted(assertion);

@@ -73,7 +73,6 @@ class PageserverGateTest {
     private void awaitListed(ActorRef<PageserverCommand> pageserver, boolean wanted) {
         Awaitility.await("the receptionist's listing")
                 .pollInterval(Duration.ofMillis(5))
-                .atMost(Duration.ofMinutes(1))
                 .until(() -> listed.all().contains(pageserver) == wanted);
     }
 

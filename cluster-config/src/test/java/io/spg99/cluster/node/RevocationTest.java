@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -43,7 +44,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RevocationTest {
 
     private static final String HOST = "127.0.0.1";
-    private static final Duration LIMIT = Duration.ofMinutes(2);
 
     /** No member may be removed for being late. Frequent gossip only shortens the test. */
     private static final String SETTINGS = """
@@ -119,7 +119,7 @@ class RevocationTest {
     }
 
     private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(LIMIT).pollInterval(Duration.ofMillis(20)).until(condition);
+        Awaitility.await(what).pollInterval(Duration.ofMillis(20)).until(condition);
     }
 
     private boolean refuses(String verifier, String peer) throws IOException {
@@ -132,7 +132,7 @@ class RevocationTest {
     private void connectToPageService(String server, String client) throws IOException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             blocking.submit(() -> {
-                PageConnection.connect(HOST, listener.getLocalPort(), member(client), LIMIT)
+                PageConnection.connect(HOST, listener.getLocalPort(), member(client), HANG)
                         .in()
                         .read();
                 return null;

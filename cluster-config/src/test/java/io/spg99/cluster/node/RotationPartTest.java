@@ -29,7 +29,6 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +53,6 @@ import org.junit.jupiter.api.io.TempDir;
 class RotationPartTest {
 
     private static final String HOST = "127.0.0.1";
-    private static final Duration LIMIT = Duration.ofMinutes(1);
 
     @TempDir
     private Path root;
@@ -73,7 +71,6 @@ class RotationPartTest {
 
     private static Status complete(Supplier<CompletionStage<Status>> request) {
         return Awaitility.await()
-                .atMost(LIMIT)
                 .until(() -> get(request.get()), status -> status.waitingFor().isEmpty());
     }
 
@@ -111,7 +108,6 @@ class RotationPartTest {
         ActorSystem<Void> system = Membership.begin(member, Behaviors.empty(), Map.of());
         systems.add(system);
         Awaitility.await("the member is up")
-                .atMost(LIMIT)
                 .until(() -> Cluster.get(system).selfMember().status().equals(MemberStatus.up()));
         listed.add(new ClusterNode(
                 name, HOST + ":" + system.address().getPort().orElseThrow(), List.of(role.word()), "1", "up"));

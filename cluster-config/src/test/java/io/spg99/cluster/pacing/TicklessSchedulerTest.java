@@ -1,5 +1,6 @@
 package io.spg99.cluster.pacing;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -45,7 +46,7 @@ class TicklessSchedulerTest {
     }
 
     private void expect(String name) throws InterruptedException {
-        assertEquals(name, fired.poll(2, TimeUnit.MINUTES));
+        assertEquals(name, fired.poll(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.cluster.system;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -67,11 +68,11 @@ class RecoveryWatchTest {
         };
         CompletableFuture<Void> reader = watch(compute, Optional.of(new SystemTimeline(bucket, PLATFORM)));
         CompletableFuture<Void> other = watch(gateway, Optional.empty());
-        assertTrue(requests.await(1, TimeUnit.MINUTES));
+        assertTrue(requests.await(HANG_SECONDS, TimeUnit.SECONDS));
         assertFalse(reader.isDone() || other.isDone());
 
         bucket.putIfAbsent("system/" + PLATFORM + "/recoveries/000000001/begin", new byte[1]);
 
-        CompletableFuture.allOf(reader, other).get(1, TimeUnit.MINUTES);
+        CompletableFuture.allOf(reader, other).get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,7 +21,6 @@ import io.spg99.testing.TestCa;
 import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -57,15 +57,14 @@ class AccessTest {
 
     /** Its name would count towards the quorum. */
     private static void assertRefusesOtherGroup(WriterAddress writer, TlsIdentity safekeeper) {
-        Duration limit = TestDatabase.PATIENCE;
         ReplicationTarget target = new ReplicationTarget(
                 writer.host(),
                 writer.port(),
                 WriterNames.SAFEKEEPER_ROLE,
                 "sk3",
                 safekeeper,
-                limit,
-                limit,
+                HANG,
+                HANG,
                 Optional.empty(),
                 new SafekeeperGroup(2));
         ReplicationException refusal = assertThrows(

@@ -50,10 +50,10 @@ class CertificateChangesTest {
             TestCa.copy(renewed, directory);
             Files.writeString(database.identity.ca(), Files.readString(old.ca()) + Files.readString(renewed.ca()));
             // This client trusts only the new CA, so it also proves that the server shows its new certificate.
-            Awaitility.await().atMost(TestDatabase.PATIENCE).until(() -> login(writer, removed), "ok"::equals);
+            Awaitility.await().until(() -> login(writer, removed), "ok"::equals);
 
             TestCa.revoke(removed, database.identity);
-            Awaitility.await().atMost(TestDatabase.PATIENCE).until(() -> login(writer, removed), "28000"::equals);
+            Awaitility.await().until(() -> login(writer, removed), "28000"::equals);
             assertEquals("ok", login(writer, kept));
             run(open, "CREATE TABLE t (n int)");
             assertEquals("on", ask(open, "SHOW synchronous_commit"));

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -85,7 +86,7 @@ class ComputeFailureTest {
     }
 
     private static void signal(String signal, String pid) throws IOException {
-        Programs.run(List.of("/bin/sh", "-c", "kill -$0 $1", signal, pid), Map.of(), "", Duration.ofSeconds(5));
+        Programs.run(List.of("/bin/sh", "-c", "kill -$0 $1", signal, pid), Map.of(), "", HANG);
     }
 
     @Test

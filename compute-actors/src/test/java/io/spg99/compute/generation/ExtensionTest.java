@@ -45,14 +45,12 @@ class ExtensionTest {
             run(client, "CREATE TABLE t AS SELECT 1 AS one");
             Lsn written = Lsn.parse(ask(client, "SELECT wal_lsn FROM spg99.status"));
             await("two Safekeepers have it")
-                    .atMost(TestDatabase.PATIENCE)
                     .until(() -> Lsn.parse(ask(client, "SELECT quorum_lsn FROM spg99.status"))
                                     .compareTo(written)
                             >= 0);
             Lsn published = written.plus(8);
             generation.actor.tell(new GenerationCommand.SnapshotPublished(published));
             await("a new snapshot is told of")
-                    .atMost(TestDatabase.PATIENCE)
                     .until(() ->
                             ask(client, "SELECT snapshot_lsn FROM spg99.status").equals(published.toString()));
         }

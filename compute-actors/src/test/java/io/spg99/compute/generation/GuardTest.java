@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,7 +32,6 @@ class GuardTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
     private static final Duration WHILE = Duration.ofMillis(400);
-    private static final Duration SOON = Duration.ofSeconds(30);
 
     private static TestDatabase database;
     private static TestDatabase.@Nullable Run generation;
@@ -102,7 +102,6 @@ class GuardTest {
             }
         });
         await("the commit waits for the quorum")
-                .atMost(SOON)
                 .until(() ->
                         "SyncRep".equals(ask(observer, "SELECT wait_event FROM pg_stat_activity WHERE pid = " + pid)));
         return commit;
@@ -113,17 +112,14 @@ class GuardTest {
     }
 
     private void assertInvisible(CompletableFuture<Void> commit) {
-        await("the row stays invisible without the quorum")
-                .during(WHILE)
-                .atMost(SOON)
-                .until(() -> {
-                    assertFalse(commit.isDone(), "the commit has not returned");
-                    return "0".equals(ask(observer, "SELECT count(*) FROM ledger"));
-                });
+        await("the row stays invisible without the quorum").during(WHILE).until(() -> {
+            assertFalse(commit.isDone(), "the commit has not returned");
+            return "0".equals(ask(observer, "SELECT count(*) FROM ledger"));
+        });
     }
 
     private void assertVisible() throws SQLException {
-        await("the row is visible").atMost(SOON).until(() -> "1".equals(ask(observer, "SELECT count(*) FROM ledger")));
+        await("the row is visible").until(() -> "1".equals(ask(observer, "SELECT count(*) FROM ledger")));
     }
 
     @Test
@@ -134,7 +130,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -151,7 +147,6 @@ class GuardTest {
             }
         });
         await("the commit waits for the quorum")
-                .atMost(SOON)
                 .until(() ->
                         "SyncRep".equals(ask(observer, "SELECT wait_event FROM pg_stat_activity WHERE pid = " + pid)));
 
@@ -159,7 +154,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -171,7 +166,10 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        assertThrows(ExecutionException.class, () -> commit.get(30, TimeUnit.SECONDS), "the outcome is unknown to it");
+        assertThrows(
+                ExecutionException.class,
+                () -> commit.get(HANG_SECONDS, TimeUnit.SECONDS),
+                "the outcome is unknown to it");
         assertVisible();
     }
 
@@ -181,7 +179,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertVisible();
         assertEquals("on", ask(client, "SHOW synchronous_commit"));
     }
@@ -193,7 +191,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertVisible();
     }
 
@@ -203,7 +201,7 @@ class GuardTest {
 
         assertInvisible(commit);
         regainQuorum();
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertVisible();
     }
 

@@ -187,7 +187,7 @@ class LoginSyncTest {
         batches.clear();
         GenerationEvent event;
         do {
-            event = generation.owner.receiveMessage(TestDatabase.PATIENCE);
+            event = generation.owner.receiveMessage();
             if (event instanceof Logins logins) {
                 batches.add(logins);
                 generation.actor.tell(answer.apply(logins));

@@ -47,7 +47,7 @@ class LookInsideTest {
     private static List<GenerationEvent> said(TestDatabase.Run generation, Class<? extends GenerationEvent> last) {
         List<GenerationEvent> said = new ArrayList<>();
         do {
-            said.add(generation.owner.receiveMessage(TestDatabase.PATIENCE));
+            said.add(generation.owner.receiveMessage());
         } while (!last.isInstance(said.getLast()));
         return said;
     }
@@ -199,7 +199,7 @@ class LookInsideTest {
         WriterAddress writer = generation.configured().writer();
         try (Connection client = database.connect(writer)) {
             CompletableFuture<SQLException> failure = CompletableFuture.supplyAsync(
-                    () -> assertThrows(SQLException.class, () -> run(client, "SELECT pg_sleep(60)")));
+                    () -> assertThrows(SQLException.class, () -> run(client, "SELECT pg_sleep(600)")));
             RunningStatement sleep = waiting(generation, "Timeout: PgSleep");
             assertEquals("active", sleep.state());
             generation.actor.tell(new GenerationCommand.LookAtStatements(List.of(sleep.id(), "1.2")));
@@ -229,7 +229,7 @@ class LookInsideTest {
     /** The client may not have begun yet, or its server may still read what it needs to. */
     private static RunningStatement waiting(TestDatabase.Run generation, String reason) {
         List<RunningStatement> running = new ArrayList<>();
-        await(reason).atMost(TestDatabase.PATIENCE).until(() -> {
+        await(reason).until(() -> {
             generation.actor.tell(new GenerationCommand.LookAtStatements(List.of()));
             running.clear();
             running.addAll(look(generation).statements());

@@ -179,9 +179,8 @@ class MaintenanceTest {
     }
 
     private void awaitStall() {
-        await().atMost(TestDatabase.PATIENCE)
-                .until(() -> read("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
-                        .equals("1"));
+        await().until(() -> read("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                .equals("1"));
     }
 
     /** Returns when the statistics have the changes. */

@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -69,7 +70,7 @@ class MemoryLimitTest {
         for (Connection session : sessions) {
             session.close();
         }
-        KIT.createTestProbe().awaitAssert(TestDatabase.PATIENCE, Duration.ofMillis(5), () -> {
+        KIT.createTestProbe().awaitAssert(HANG, Duration.ofMillis(5), () -> {
             assertFalse(backends.stream().anyMatch(ProcessHandle::isAlive), "a backend still runs");
             return true;
         });

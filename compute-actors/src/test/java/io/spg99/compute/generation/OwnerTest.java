@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -240,7 +241,7 @@ class OwnerTest {
     }
 
     private static GenerationEvent.Logins awaitLogins(TestDatabase.Run generation, int number) {
-        List<GenerationEvent> seen = generation.owner.fishForMessage(TestDatabase.PATIENCE, event -> {
+        List<GenerationEvent> seen = generation.owner.fishForMessage(HANG, event -> {
             if (!(event instanceof GenerationEvent.Logins logins)) {
                 return FishingOutcomes.continueAndIgnore();
             }

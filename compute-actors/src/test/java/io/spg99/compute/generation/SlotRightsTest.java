@@ -185,7 +185,6 @@ class SlotRightsTest {
                                     + " 'include-xids', 'off', 'skip-empty-xacts', 'on')"));
             run(owner, "DO 'BEGIN FOR i IN 1..600 LOOP PERFORM txid_current(); COMMIT; END LOOP; END'");
             Awaitility.await("no slot holds vacuum back")
-                    .atMost(TestDatabase.PATIENCE)
                     .until(() -> ask(owner, "SELECT count(catalog_xmin) FROM pg_replication_slots")
                             .equals("0"));
             assertEquals("spg99_keeper spg99_quorum", ask(owner, SLOTS));

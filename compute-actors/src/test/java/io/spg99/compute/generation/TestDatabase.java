@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.spg99.compute.limit.WriteLimits;
@@ -34,8 +35,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** A database for tests: what the Database actor and the Safekeepers do around generations. */
 final class TestDatabase {
-
-    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     final TestPlatform platform = TestPlatform.shared();
     PostgresBinaries binaries = platform.binaries();
@@ -141,7 +140,7 @@ final class TestDatabase {
         /** Waits for an event, whatever was reported before. */
         void await(Class<? extends GenerationEvent> wanted) {
             owner.fishForMessage(
-                    PATIENCE,
+                    HANG,
                     event -> wanted.isInstance(event)
                             ? FishingOutcomes.complete()
                             : FishingOutcomes.continueAndIgnore());
@@ -171,14 +170,14 @@ final class TestDatabase {
 
     /** What it does next, whatever it reports of its load, logins and log. */
     static GenerationEvent next(TestProbe<GenerationEvent> owner) {
-        GenerationEvent event = owner.receiveMessage(PATIENCE);
+        GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Busy
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Slots
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {
-            event = owner.receiveMessage(PATIENCE);
+            event = owner.receiveMessage();
         }
         return event;
     }

@@ -32,7 +32,7 @@ class TrashTest {
             assertFalse(isEmpty(root));
 
             mayDelete.complete(true);
-            await().atMost(TestDatabase.PATIENCE).until(() -> isEmpty(root));
+            await().until(() -> isEmpty(root));
         }
     }
 
@@ -41,7 +41,7 @@ class TrashTest {
         directoryWithAFile(root.resolve("left"));
         try (Trash trash = new Trash(root)) {
             trash.resume();
-            await().atMost(TestDatabase.PATIENCE).until(() -> isEmpty(root));
+            await().until(() -> isEmpty(root));
         }
     }
 

@@ -2,6 +2,8 @@ package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -203,7 +205,7 @@ class WriteLimitsTest {
         for (int i = 0; i < 50; i++) {
             run(other, "INSERT INTO t " + ROWS.formatted(100));
         }
-        bulk.get(TestDatabase.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        bulk.get(HANG_SECONDS, TimeUnit.SECONDS);
 
         Duration took = Duration.ofNanos(System.nanoTime() - began);
         assertTrue(took.compareTo(Duration.ofSeconds(1)) >= 0, "took=" + took);
@@ -258,10 +260,10 @@ class WriteLimitsTest {
         awaitWaiting();
         limit(0, 1000 * MB);
 
-        statement.get(TestDatabase.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        statement.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertThrows(SQLException.class, () -> run(session, "SELECT * FROM end_of_log"));
         for (String logged = ""; !logged.contains("end_of_log"); ) {
-            logged = generation.owner.receiveMessage(TestDatabase.PATIENCE).toString();
+            logged = generation.owner.receiveMessage().toString();
             assertFalse(logged.contains("memory contexts") || logged.contains("blocks;"), logged);
         }
     }
@@ -277,7 +279,7 @@ class WriteLimitsTest {
     }
 
     private static void await(Callable<Boolean> condition) {
-        KIT.createTestProbe().awaitAssert(TestDatabase.PATIENCE, Duration.ofMillis(5), () -> {
+        KIT.createTestProbe().awaitAssert(HANG, Duration.ofMillis(5), () -> {
             try {
                 assertTrue(condition.call());
                 return true;
@@ -329,8 +331,8 @@ class WriteLimitsTest {
     }
 
     private static void assertCancelled(Future<?> statement) {
-        ExecutionException failed = assertThrows(
-                ExecutionException.class, () -> statement.get(TestDatabase.PATIENCE.toSeconds(), TimeUnit.SECONDS));
+        ExecutionException failed =
+                assertThrows(ExecutionException.class, () -> statement.get(HANG_SECONDS, TimeUnit.SECONDS));
         assertEquals(
                 "57014", assertInstanceOf(SQLException.class, failed.getCause()).getSQLState());
     }

@@ -1,5 +1,8 @@
 package io.spg99.compute.testing;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.tls.TlsIdentity;
 import java.sql.Connection;
@@ -21,7 +24,8 @@ public final class TestClients {
         properties.setProperty("sslrootcert", identity.ca().toString());
         properties.setProperty("sslcert", identity.certificate().toString());
         properties.setProperty("sslkey", identity.keyDer().toString());
-        properties.setProperty("loginTimeout", "30");
+        properties.setProperty("loginTimeout", String.valueOf(HANG_SECONDS));
+        properties.setProperty("sslResponseTimeout", String.valueOf(HANG_MILLIS));
         return properties;
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.compute.testing;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -88,7 +90,7 @@ public final class TestSafekeeper {
 
     /** Waits until the writer has gone and everything it sent is stored. */
     public void awaitEnd() throws InterruptedException {
-        follower.join(10_000);
+        follower.join(HANG_MILLIS);
         if (follower.isAlive()) {
             throw new IllegalStateException("the writer's stream does not end: safekeeper=" + name);
         }

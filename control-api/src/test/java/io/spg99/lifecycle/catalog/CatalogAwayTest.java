@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -69,6 +70,7 @@ class CatalogAwayTest {
     }
 
     private static <T> T soon(CompletionStage<T> stage) {
+        // Own limit: see the constant.
         return stage.toCompletableFuture()
                 .orTimeout(SOON_SECONDS, TimeUnit.SECONDS)
                 .join();
@@ -95,7 +97,7 @@ class CatalogAwayTest {
         door.open();
         assertEquals(
                 tenant.tenant().pgUser(),
-                login.get(30, TimeUnit.SECONDS).orElseThrow().pgUser());
+                login.get(HANG_SECONDS, TimeUnit.SECONDS).orElseThrow().pgUser());
     }
 
     private static boolean attemptIsOpen() {
@@ -114,7 +116,7 @@ class CatalogAwayTest {
         Thread.ofVirtual().start(attempt);
         assertThrows(TimeoutException.class, () -> attempt.get(300, TimeUnit.MILLISECONDS));
         door.open();
-        attempt.get(30, TimeUnit.SECONDS).close();
+        attempt.get(HANG_SECONDS, TimeUnit.SECONDS).close();
     }
 
     @Test
@@ -125,7 +127,8 @@ class CatalogAwayTest {
         CompletableFuture<Optional<TenantDirectory.Tenant>> login = login().toCompletableFuture();
         assertThrows(TimeoutException.class, () -> login.get(1, TimeUnit.SECONDS));
         door.open();
-        assertNotEquals(old, login.get(30, TimeUnit.SECONDS).orElseThrow().verifier());
+        assertNotEquals(
+                old, login.get(HANG_SECONDS, TimeUnit.SECONDS).orElseThrow().verifier());
     }
 
     @Test
@@ -141,6 +144,7 @@ class CatalogAwayTest {
     @Test
     void givenAnApiRequest_whenTheCatalogIsAwayForTooLong_thenItFailsAndSaysSo() throws Exception {
         door.shut();
+        // Own limit: see the constant.
         ExecutionException failure = assertThrows(
                 ExecutionException.class,
                 () -> catalog.account().toCompletableFuture().get(SOON_SECONDS, TimeUnit.SECONDS));

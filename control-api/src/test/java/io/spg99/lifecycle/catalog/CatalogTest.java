@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -74,7 +76,7 @@ class CatalogTest {
     }
 
     private CatalogSettings settings(Duration ttl) {
-        return new CatalogSettings(url, "postgres", "", 3, Duration.ofSeconds(3), 100, ttl, 10, Duration.ofHours(1));
+        return new CatalogSettings(url, "postgres", "", 3, HANG, 100, ttl, 10, Duration.ofHours(1));
     }
 
     private Catalog open() {
@@ -590,9 +592,7 @@ class CatalogTest {
             store.setBytes(1, keys.seal(slow, "late", tenant));
             CompletionStage<?> rotating =
                     catalog.platformKeys().replaceMasterKey(MasterKey.fingerprint(key), MasterKey.fingerprint(next));
-            Awaitility.await()
-                    .atMost(Duration.ofMinutes(1))
-                    .until(() -> waiting.executeQuery().next());
+            Awaitility.await().until(() -> waiting.executeQuery().next());
             store.executeUpdate();
             slow.commit();
             get(rotating);
@@ -637,7 +637,7 @@ class CatalogTest {
             Throwable refusal = failure(catalog.platformKeys()
                     .overwrite("key", "ca")
                     .toCompletableFuture()
-                    .orTimeout(25, TimeUnit.SECONDS));
+                    .orTimeout(HANG_SECONDS, TimeUnit.SECONDS));
 
             assertInstanceOf(CatalogUnavailable.class, refusal);
             assertEquals(

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -93,8 +94,8 @@ class ManyDatabasesTest {
 
     /** A connection reports only its own statistics on demand, so there is only one. */
     private static Catalog open(String url) throws SQLException {
-        CatalogSettings settings = new CatalogSettings(
-                url, "postgres", "", 1, Duration.ofMinutes(1), 100, Duration.ZERO, 10, Duration.ZERO);
+        CatalogSettings settings =
+                new CatalogSettings(url, "postgres", "", 1, HANG, 100, Duration.ZERO, 10, Duration.ZERO);
         return Catalog.open(settings, new MasterKey(new byte[MasterKey.BYTES], RANDOM), RANDOM, Clock.systemUTC());
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -69,8 +70,7 @@ class MeterRowsTest {
     MeterRowsTest() throws SQLException {
         url = TestPostgres.freshDatabase();
         catalog = Catalog.open(
-                new CatalogSettings(
-                        url, "postgres", "", 3, Duration.ofSeconds(3), 100, Duration.ZERO, 10, Duration.ZERO),
+                new CatalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
                 new MasterKey(new byte[MasterKey.BYTES], RANDOM),
                 RANDOM,
                 clock);
@@ -101,7 +101,7 @@ class MeterRowsTest {
         MeterRows rows = catalog.metrics();
         assertFalse(get(rows.onlyBatchesSince(0)).only());
         // Other tests use transaction IDs of the same server, and those count as other commits.
-        Awaitility.await().atMost(Duration.ofMinutes(2)).until(() -> {
+        Awaitility.await().until(() -> {
             long mark = get(rows.onlyBatchesSince(0)).mark();
             get(rows.write(batch(List.of(measured(0, awake(1))), List.of())));
             get(rows.write(new MeterStore.Batch("node-2", number, List.of(), List.of(), List.of())));

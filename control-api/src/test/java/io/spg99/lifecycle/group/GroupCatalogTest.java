@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.group;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -62,8 +64,7 @@ class GroupCatalogTest {
         SecureRandom random = new SecureRandom();
         url = TestPostgres.freshDatabase();
         catalog = Catalog.open(
-                new CatalogSettings(
-                        url, "postgres", "", 3, Duration.ofSeconds(3), 100, Duration.ZERO, 10, Duration.ZERO),
+                new CatalogSettings(url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ZERO),
                 new MasterKey(new byte[MasterKey.BYTES], random),
                 random,
                 Clock.systemUTC());
@@ -149,7 +150,7 @@ class GroupCatalogTest {
 
         assertEquals(
                 new DatabaseReply.Conflict("no bucket"),
-                outcome.orTimeout(1, TimeUnit.MINUTES).join());
+                outcome.orTimeout(HANG_SECONDS, TimeUnit.SECONDS).join());
     }
 
     @Test
@@ -183,7 +184,7 @@ class GroupCatalogTest {
     }
 
     private void tickUntil(AtomicInteger counter, int wanted) {
-        Awaitility.await("the drainer's ticks").atMost(Duration.ofMinutes(1)).until(() -> {
+        Awaitility.await("the drainer's ticks").until(() -> {
             ManualTime.get(kit.system()).timePasses(Duration.ofSeconds(3));
             return counter.get() >= wanted;
         });

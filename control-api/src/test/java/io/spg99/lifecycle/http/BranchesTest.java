@@ -89,7 +89,6 @@ class BranchesTest {
     /** Operations are logged after their answer. */
     private JsonNode operation(String name, String database) {
         return Awaitility.await(name + " in the event log")
-                .atMost(Duration.ofMinutes(1))
                 .pollInterval(Duration.ofMillis(10))
                 .until(
                         () -> API

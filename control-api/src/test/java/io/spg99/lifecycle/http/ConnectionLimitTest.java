@@ -3,7 +3,6 @@ package io.spg99.lifecycle.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.typesafe.config.ConfigFactory;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.NotUsed;
@@ -48,7 +47,7 @@ class ConnectionLimitTest {
         assertEquals("close", refusal.getHeader("Connection").orElseThrow().value());
 
         idle.complete(Optional.empty());
-        kit.createTestProbe().awaitAssert(Duration.ofMinutes(1), () -> {
+        kit.createTestProbe().awaitAssert(() -> {
             assertEquals(200, ask().status().intValue());
             return true;
         });

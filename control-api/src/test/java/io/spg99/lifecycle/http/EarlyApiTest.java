@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -114,7 +115,7 @@ class EarlyApiTest {
             assertEquals(503, early.get("/v2/tenants").status());
         }
         HttpApi.follow(early.port(), early.kit().system(), TestApi.SETTINGS, later);
-        Set<Integer> statuses = seen.get(30, TimeUnit.SECONDS);
+        Set<Integer> statuses = seen.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertTrue(Set.of(503, 200).containsAll(statuses), statuses::toString);
         early.close();
         later.catalog().close();

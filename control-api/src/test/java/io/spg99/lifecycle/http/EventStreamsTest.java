@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,8 +26,6 @@ import org.junit.jupiter.api.TestInstance;
 /** Streams are read from one node while another node, which shares only the catalog, ends their keys and sessions. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EventStreamsTest {
-
-    private static final int HANG_SECONDS = 60;
 
     private static final String ROOT = "spg99_bootstrap";
     private final AtomicReference<Duration> skipped = new AtomicReference<>(Duration.ZERO);

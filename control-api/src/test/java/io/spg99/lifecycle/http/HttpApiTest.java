@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -75,9 +77,7 @@ class HttpApiTest {
 
     private static Server serve(ApiServices services, boolean actions) {
         ApiPort port = HttpApi.start(
-                        KIT.system(),
-                        new ApiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), Duration.ofSeconds(10)),
-                        services)
+                        KIT.system(), new ApiSettings("127.0.0.1", 0, actions, Duration.ofMinutes(5), HANG), services)
                 .toCompletableFuture()
                 .join();
         return new Server(
@@ -95,7 +95,7 @@ class HttpApiTest {
 
     private static HttpRequest.Builder request(Server server, String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + path))
-                .timeout(Duration.ofSeconds(30))
+                .timeout(HANG)
                 .header("Authorization", "Bearer " + KEY);
     }
 
@@ -442,7 +442,7 @@ class HttpApiTest {
 
     private static void assertRawError(int status, String error, String sent) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), ENABLED.port())) {
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout(HANG_MILLIS);
             socket.getOutputStream().write(sent.getBytes(StandardCharsets.US_ASCII));
             String about = sent.lines().findFirst().orElse("");
             InputStream in = socket.getInputStream();

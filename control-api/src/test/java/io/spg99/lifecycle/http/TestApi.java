@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.model.Json;
@@ -18,8 +20,7 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
 
     static final String NODE_SECRET = "secret-of-the-node";
 
-    static final ApiSettings SETTINGS = new ApiSettings(
-                    "127.0.0.1", 0, true, Duration.ofMinutes(5), Duration.ofSeconds(10))
+    static final ApiSettings SETTINGS = new ApiSettings("127.0.0.1", 0, true, Duration.ofMinutes(5), HANG)
             .withNodeSecret(new NodeSecret(NODE_SECRET));
 
     record Answer(int status, String body, HttpResponse<String> raw) {
@@ -62,9 +63,7 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
     }
 
     private HttpRequest.Builder request(String path) {
-        return HttpRequest.newBuilder(uri(path))
-                .timeout(Duration.ofSeconds(30))
-                .header("Authorization", "Bearer " + key);
+        return HttpRequest.newBuilder(uri(path)).timeout(HANG).header("Authorization", "Bearer " + key);
     }
 
     /** @param headers names and values in turn */

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -37,7 +39,7 @@ final class TestServices {
                             "postgres",
                             "",
                             3,
-                            Duration.ofSeconds(3),
+                            HANG,
                             100,
                             Duration.ZERO,
                             10,

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.job;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +27,6 @@ class JobsTest {
         assertEquals(
                 "done",
                 Awaitility.await("the tenant has a place again")
-                        .atMost(Duration.ofMinutes(1))
                         .until(() -> jobs.submit("busy", () -> "done"), Optional::isPresent)
                         .orElseThrow()
                         .get());

@@ -11,7 +11,6 @@ import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.lifecycle.sibling.SiblingServer.Ask;
 import io.spg99.lifecycle.sibling.SiblingServer.Command;
 import io.spg99.lifecycle.sibling.SiblingServer.Reply;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,8 +27,6 @@ import org.junit.jupiter.api.Test;
 
 /** The conversation between a node and the control nodes. */
 class SiblingClientTest {
-
-    private static final Duration HANG = Duration.ofMinutes(1);
 
     private final ActorTestKit kit = ActorTestKit.create();
     private final SiblingClient client = new SiblingClient(kit.system(), () -> false);
@@ -54,7 +51,7 @@ class SiblingClientTest {
         SiblingRequest drop = request("1", "app", Kind.DROP);
 
         CompletionStage<SiblingAnswer> answer = client.ask(drop, () -> true);
-        Ask first = lost.expectMessageClass(Ask.class, HANG);
+        Ask first = lost.expectMessageClass(Ask.class);
         assertFalse(first.repeated());
         lost.stop();
         kit.spawn(SiblingServer.create((request, repeated) ->
@@ -79,9 +76,9 @@ class SiblingClientTest {
             server.tell(new Ask(request("r" + i / 2, "busy", Kind.CREATE), false, running.ref()));
         }
         server.tell(new Ask(request("more", "busy", Kind.CREATE), false, late.ref()));
-        late.expectMessage(HANG, new Reply(Optional.empty(), false));
+        late.expectMessage(new Reply(Optional.empty(), false));
         server.tell(new Ask(request("other", "calm", Kind.CREATE), false, late.ref()));
-        late.expectMessage(HANG, new Reply(Optional.of(SiblingAnswer.DONE), true));
+        late.expectMessage(new Reply(Optional.of(SiblingAnswer.DONE), true));
 
         assertEquals(SiblingServer.MAX_OF_CALLER + 1, begun.get());
     }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sql;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -44,8 +45,6 @@ class SqlRunTest {
 
     private static final SqlSettings SETTINGS =
             new SqlSettings(100_000, 100_000, 1_000_000, Duration.ofMinutes(1), 10, 2, 10);
-
-    private static final int HANG_MILLIS = 120_000;
 
     private static URI server;
     private static Connection observer;

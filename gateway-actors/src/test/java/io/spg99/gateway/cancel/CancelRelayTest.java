@@ -1,10 +1,10 @@
 package io.spg99.gateway.cancel;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.typesafe.config.ConfigFactory;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -52,7 +52,7 @@ class CancelRelayTest {
     private boolean forward(int secret) throws Exception {
         return CancelRelay.forward(here.system(), TAG, 1234, secret)
                 .toCompletableFuture()
-                .get(30, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -62,19 +62,14 @@ class CancelRelayTest {
             asked.add(processId);
             return CompletableFuture.completedFuture(secret == 5);
         }));
-        Awaitility.await("the Gateway there to be known here")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> forward(5));
+        Awaitility.await("the Gateway there to be known here").until(() -> forward(5));
         assertFalse(forward(6));
         assertEquals(List.of(1234, 1234), asked);
 
         relay.tell(CancelRelay.Stop.INSTANCE);
-        there.createTestProbe().expectTerminated(relay, Duration.ofSeconds(30));
+        there.createTestProbe().expectTerminated(relay);
         // Until that is known here, there is no answer in time.
-        Awaitility.await("its end to be known here")
-                .atMost(Duration.ofSeconds(30))
-                .ignoreExceptions()
-                .until(() -> !forward(5));
+        Awaitility.await("its end to be known here").ignoreExceptions().until(() -> !forward(5));
         assertEquals(2, asked.size());
     }
 }

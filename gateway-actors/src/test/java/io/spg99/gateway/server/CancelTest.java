@@ -52,7 +52,6 @@ class CancelTest {
     void awake() {
         gateway.databases.asleep();
         Awaitility.await("earlier sessions to be gone")
-                .atMost(Duration.ofSeconds(30))
                 .until(() -> gateway.metrics.scrape().contains("spg99_lease_active 0.0"));
         gateway.databases.serverConnections(1);
         gateway.databases.awake();
@@ -208,7 +207,7 @@ class CancelTest {
                 PreparedStatement running = admin.prepareStatement(
                         "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query = ?")) {
             running.setString(1, sql);
-            Awaitility.await(sql + " to run").atMost(Duration.ofSeconds(30)).until(() -> {
+            Awaitility.await(sql + " to run").until(() -> {
                 ResultSet count = running.executeQuery();
                 return count.next() && count.getInt(1) == 1;
             });

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -270,16 +271,16 @@ class CarriedStateTest extends TwoServerConnections {
     void givenSelectThatIsTerminated_thenItsClientIsToldWhatPostgresSays() throws Exception {
         Connection client = connect();
         CompletableFuture<SQLException> failed = CompletableFuture.supplyAsync(
-                () -> assertThrows(SQLException.class, () -> query(client, "SELECT pg_sleep(31)")));
+                () -> assertThrows(SQLException.class, () -> query(client, "SELECT pg_sleep(631)")));
         Awaitility.await("the query to run").until(() -> {
             try (Connection admin = postgres.admin();
                     PreparedStatement terminate = admin.prepareStatement("SELECT pg_terminate_backend(pid)"
-                            + " FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(31)' AND state = 'active'");
+                            + " FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(631)' AND state = 'active'");
                     ResultSet rows = terminate.executeQuery()) {
                 return rows.next();
             }
         });
-        assertEquals("57P01", failed.get(30, TimeUnit.SECONDS).getSQLState());
+        assertEquals("57P01", failed.get(HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
     }
 
     @Test

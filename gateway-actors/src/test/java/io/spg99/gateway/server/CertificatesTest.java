@@ -59,7 +59,6 @@ class CertificatesTest {
             assertOne(open);
             GatewayCertificates.issue(directory);
             Awaitility.await("the new certificate")
-                    .atMost(Duration.ofSeconds(30))
                     .ignoreExceptionsInstanceOf(SQLException.class)
                     .until(() -> {
                         gateway.connect(trusting(gateway, certificates.ca())).close();
@@ -86,7 +85,6 @@ class CertificatesTest {
         try (Connection open = DriverManager.getConnection(url, trusting(gateway, first.ca()))) {
             pair.set(pair(second));
             Awaitility.await("the new certificate")
-                    .atMost(Duration.ofSeconds(60))
                     .ignoreExceptionsInstanceOf(SQLException.class)
                     .until(() -> {
                         DriverManager.getConnection(url, trusting(gateway, second.ca()))

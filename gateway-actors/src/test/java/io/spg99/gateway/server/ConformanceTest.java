@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -75,7 +76,7 @@ class ConformanceTest {
     static void start(TestPostgres shared) throws Exception {
         postgres = shared;
         // No word of a wait, which there is none of directly.
-        gateway = new GatewayFixture(postgres, "wake-notice-after = 60s");
+        gateway = new GatewayFixture(postgres, "wake-notice-after = 10m");
         gateway.databases.serverConnections(2);
         gateway.databases.awake();
     }
@@ -434,7 +435,7 @@ class ConformanceTest {
             transcript.all(statement, "LISTEN channel");
             transcript.all(statement, "NOTIFY channel, 'first'");
             transcript.step(() -> {
-                for (var notification : connection.unwrap(PGConnection.class).getNotifications(5_000)) {
+                for (var notification : connection.unwrap(PGConnection.class).getNotifications(HANG_MILLIS)) {
                     transcript.add(notification.getName() + " " + notification.getParameter());
                 }
             });

@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -17,7 +18,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -93,7 +93,7 @@ class ConsoleTest {
     }
 
     private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Duration.ofSeconds(30)).until(condition);
+        Awaitility.await(what).until(condition);
     }
 
     @Test
@@ -174,11 +174,11 @@ class ConsoleTest {
         });
         assertFalse(paused.isDone());
         client.commit();
-        paused.get(30, TimeUnit.SECONDS);
+        paused.get(HANG_SECONDS, TimeUnit.SECONDS);
         Future<String> next = clients.submit(() -> query(client, "SELECT 2"));
         await("the wait", () -> "1".equals(show("POOLS").getFirst().get("cl_waiting")));
         run("RESUME");
-        assertEquals("2", next.get(30, TimeUnit.SECONDS));
+        assertEquals("2", next.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
@@ -228,7 +228,7 @@ class ConsoleTest {
                 assertThrows(SQLException.class, () -> run("PAUSE nothing")).getSQLState());
         run("");
         assertEquals(1, show("VERSION").size());
-        assertTrue(console.isValid(30));
+        assertTrue(console.isValid(HANG_SECONDS));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -60,7 +61,7 @@ class ForeignClientsTest {
                     .redirectErrorStream(true)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            if (!process.waitFor(60, TimeUnit.SECONDS)) {
+            if (!process.waitFor(HANG_SECONDS, TimeUnit.SECONDS)) {
                 process.descendants().forEach(ProcessHandle::destroyForcibly);
                 process.destroyForcibly();
                 return false;
@@ -103,7 +104,7 @@ class ForeignClientsTest {
             text.transferTo(in);
         }
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(60, TimeUnit.SECONDS), "did not end: " + output);
+        assertTrue(process.waitFor(HANG_SECONDS, TimeUnit.SECONDS), "did not end: " + output);
         assertEquals(0, process.exitValue(), output);
         return output;
     }

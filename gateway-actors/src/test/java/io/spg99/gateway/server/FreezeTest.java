@@ -1,6 +1,8 @@
 package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -74,17 +76,16 @@ class FreezeTest {
     void start(TestPostgres shared, TestInfo test) throws Exception {
         boolean shortTimeouts = test.getTags().contains(SHORT_TIMEOUTS);
         String timeouts = shortTimeouts ? ", wake-timeout = 3s, pool.checkout-timeout = 3s" : "";
-        Duration ttl = Duration.ofSeconds(shortTimeouts ? 6 : 60);
+        Duration ttl = Duration.ofSeconds(shortTimeouts ? 6 : 600);
         postgres = shared;
         clients = Executors.newCachedThreadPool();
         List<TestProbe<PoolsEvent>> told = new ArrayList<>();
-        gateway =
-                new GatewayFixture(shared, "pool.linger = 5s, pool.freeze-timeout = 10m" + timeouts, (actors, fake) -> {
-                    told.add(actors.createTestProbe());
-                    pools = actors.spawn(ConnectionPools.create(
-                            told.getFirst().ref(), new PoolsSettings(ttl, Duration.ZERO, 10, 20), Clock.systemUTC()));
-                    return (databaseId, command) -> pools.tell(new PoolsCommand.FromGateway(command));
-                });
+        gateway = new GatewayFixture(shared, "pool.linger = 5s" + timeouts, (actors, fake) -> {
+            told.add(actors.createTestProbe());
+            pools = actors.spawn(ConnectionPools.create(
+                    told.getFirst().ref(), new PoolsSettings(ttl, Duration.ZERO, 10, 20), Clock.systemUTC()));
+            return (databaseId, command) -> pools.tell(new PoolsCommand.FromGateway(command));
+        });
         events = told.getFirst();
         freezes = gateway.actors.createTestProbe();
         writerReady();
@@ -110,7 +111,7 @@ class FreezeTest {
     }
 
     private void drained() {
-        assertEquals(new FreezeEvent.Drained(generation), freezes.receiveMessage(Duration.ofSeconds(30)));
+        assertEquals(new FreezeEvent.Drained(generation), freezes.receiveMessage());
     }
 
     @Test
@@ -129,8 +130,8 @@ class FreezeTest {
             assertFalse(waiting.isDone());
             assertFalse(login.isDone());
             pools.tell(PoolsCommand.Resume.INSTANCE);
-            assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
-            login.get(30, TimeUnit.SECONDS).close();
+            assertEquals("2", waiting.get(HANG_SECONDS, TimeUnit.SECONDS));
+            login.get(HANG_SECONDS, TimeUnit.SECONDS).close();
         }
     }
 
@@ -143,7 +144,7 @@ class FreezeTest {
             for (int i = 0; i < 5; i++) {
                 freeze(LONG);
                 pools.tell(PoolsCommand.Resume.INSTANCE);
-                assertInstanceOf(FreezeEvent.Thawed.class, freezes.receiveMessage(Duration.ofSeconds(30)));
+                assertInstanceOf(FreezeEvent.Thawed.class, freezes.receiveMessage());
                 assertEquals("2", query(other, "SELECT 2"));
             }
             running.commit();
@@ -163,12 +164,10 @@ class FreezeTest {
             Future<SQLException> held =
                     clients.submit(() -> assertThrows(SQLException.class, () -> statement.execute("SELECT 1 / 0")));
             // Whether it has come there is not told: a request that finds nothing to cancel is repeated.
-            Awaitility.await("the end of the query")
-                    .atMost(Duration.ofSeconds(30))
-                    .until(() -> {
-                        statement.cancel();
-                        return held.isDone();
-                    });
+            Awaitility.await("the end of the query").until(() -> {
+                statement.cancel();
+                return held.isDone();
+            });
             assertEquals("57014", held.get().getSQLState());
             pools.tell(PoolsCommand.Resume.INSTANCE);
             assertEquals("t", query(listener, "SELECT count(*) = 1 FROM pg_listening_channels()"));
@@ -219,10 +218,10 @@ class FreezeTest {
             enough.set(true);
             int sent = 0;
             for (Future<Integer> notifier : notifiers) {
-                sent += notifier.get(30, TimeUnit.SECONDS);
+                sent += notifier.get(HANG_SECONDS, TimeUnit.SECONDS);
             }
             int all = sent;
-            Awaitility.await("all notifications").atMost(Duration.ofSeconds(30)).until(() -> {
+            Awaitility.await("all notifications").until(() -> {
                 hear(listener, heard);
                 return heard.size() == all;
             });
@@ -231,6 +230,7 @@ class FreezeTest {
 
     /** What has come within a tenth of a second. */
     private static void hear(Connection listener, Set<String> heard) throws SQLException {
+        // Own limit: the caller asks again until it has all notifications.
         for (PGNotification notification : listener.unwrap(PGConnection.class).getNotifications(100)) {
             heard.add(notification.getParameter());
         }
@@ -258,9 +258,9 @@ class FreezeTest {
                 execute(other, "NOTIFY slept, 'woken'");
                 return null;
             });
-            awaitDemand(Duration.ofSeconds(30));
+            awaitDemand(HANG);
             writerReady();
-            notified.get(30, TimeUnit.SECONDS);
+            notified.get(HANG_SECONDS, TimeUnit.SECONDS);
             Set<String> heard = new HashSet<>();
             Awaitility.await("the notification").until(() -> {
                 hear(listener, heard);
@@ -277,7 +277,7 @@ class FreezeTest {
             query(running, "SELECT 1");
             freeze(Duration.ofMillis(500));
             assertEquals("2", query(other, "SELECT 2"));
-            assertEquals(new FreezeEvent.Thawed(2, 1, 0), freezes.receiveMessage(Duration.ofSeconds(30)));
+            assertEquals(new FreezeEvent.Thawed(2, 1, 0), freezes.receiveMessage());
             running.commit();
         }
     }
@@ -306,7 +306,7 @@ class FreezeTest {
         }
         enough.set(true);
         for (Future<Integer> worker : work) {
-            assertTrue(worker.get(30, TimeUnit.SECONDS) > 0);
+            assertTrue(worker.get(HANG_SECONDS, TimeUnit.SECONDS) > 0);
         }
     }
 
@@ -374,7 +374,6 @@ class FreezeTest {
         try (Connection admin = postgres.adminOf(TestPostgres.DATABASE)) {
             int before = Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving"));
             Awaitility.await("work to go on")
-                    .atMost(Duration.ofSeconds(30))
                     .until(() -> Integer.parseInt(query(admin, "SELECT coalesce(sum(n), 0) FROM moving")) > before);
         }
     }
@@ -397,7 +396,7 @@ class FreezeTest {
                 .until(() -> answers.stream().noneMatch(Future::isDone));
         pools.tell(PoolsCommand.Resume.INSTANCE);
         for (Future<String> answer : answers) {
-            assertEquals("1", answer.get(30, TimeUnit.SECONDS));
+            assertEquals("1", answer.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
         for (Connection session : sessions) {
             session.close();
@@ -411,15 +410,12 @@ class FreezeTest {
         init.getInputStream().readAllBytes();
         assertEquals(0, init.waitFor());
         Process bench = pgbench("-n", "-c", "32", "-j", "2", "-T", "9", "-M", "prepared", "-S");
-        Awaitility.await("pgbench at work")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> backends().size() >= 10);
+        Awaitility.await("pgbench at work").until(() -> backends().size() >= 10);
         freeze(LONG);
         drained();
         // The freeze is what is measured: nothing else tells when it has lasted long enough.
         Awaitility.await("6 s of freeze")
                 .pollDelay(Duration.ofSeconds(6))
-                .atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertEquals("", transactions()));
         pools.tell(PoolsCommand.Resume.INSTANCE);
         String output = new String(bench.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

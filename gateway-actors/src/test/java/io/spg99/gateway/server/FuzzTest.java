@@ -128,7 +128,6 @@ class FuzzTest {
                 Awaitility.await(context)
                         .pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(10))
-                        .atMost(Duration.ofSeconds(30))
                         .until(FuzzTest::nothingIsUnderWay);
                 assertServes(somebodyElse, context);
             }

@@ -1,5 +1,8 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -29,8 +32,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 
 /**
- * A Gateway before one PostgreSQL, with a directory of one tenant. Its pauses are short and its timeouts are long: a
- * test that waits for a timeout overrides it.
+ * A Gateway before one PostgreSQL, with a directory of one tenant. Its pauses are short. Its timeouts are
+ * longer than any wait of a test, so that they cannot satisfy one. A test that waits for a timeout overrides it.
  */
 final class GatewayFixture {
 
@@ -90,12 +93,12 @@ final class GatewayFixture {
     GatewayServer start(GatewaySettings settings) throws Exception {
         return GatewayServer.start(actors.system(), settings, directory(), leases, metrics)
                 .toCompletableFuture()
-                .get(30, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Its node's ActorSystem ends. */
     void loseCluster() throws Exception {
-        server.leaveCluster().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        server.leaveCluster().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         actors.shutdownTestKit();
     }
 
@@ -122,7 +125,6 @@ final class GatewayFixture {
 
     void awaitMetric(String name, double value) {
         Awaitility.await(name + " to be " + value)
-                .atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> metric(name) == value);
     }
@@ -145,12 +147,16 @@ final class GatewayFixture {
         return ConfigFactory.parseString(overrides)
                 .withFallback(ConfigFactory.parseString("""
                         port = 0
-                        wake-timeout = 60s
+                        login-timeout = 10m
+                        wake-timeout = 10m
+                        backend-connect-timeout = 10m
+                        backend-login-timeout = 10m
                         wake-notice-after = 300ms
                         acquire-retry = 200ms
                         abandoned-query-grace = 200ms
                         pool.linger = 0s
-                        pool.checkout-timeout = 60s
+                        pool.checkout-timeout = 10m
+                        pool.freeze-timeout = 10m
                         """))
                 .withFallback(tls)
                 .withFallback(ConfigFactory.load().getConfig("spg99.gateway"));
@@ -216,8 +222,10 @@ final class GatewayFixture {
         properties.setProperty("password", PASSWORD);
         properties.setProperty("sslmode", "verify-full");
         properties.setProperty("sslrootcert", postgres.certificates().ca().toString());
-        properties.setProperty("connectTimeout", "30");
-        properties.setProperty("socketTimeout", "90");
+        properties.setProperty("connectTimeout", String.valueOf(HANG_SECONDS));
+        properties.setProperty("sslResponseTimeout", String.valueOf(HANG_MILLIS));
+        // A test that waits for a statement to fail must give up before the driver does.
+        properties.setProperty("socketTimeout", String.valueOf(2 * HANG_SECONDS));
         return properties;
     }
 
@@ -256,7 +264,7 @@ final class GatewayFixture {
     }
 
     void stop() throws Exception {
-        server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(30, TimeUnit.SECONDS);
+        server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         actors.shutdownTestKit();
     }
 }

@@ -20,7 +20,7 @@ final class GatewayProcess {
         GatewayCertificates certificates = GatewayCertificates.issue(Path.of(arguments[0]));
         GatewayServer server = GatewayServer.start(
                         ActorTestKit.create().system(),
-                        GatewayFixture.settings(certificates, "wake-timeout = 10m, wake-notice-after = 1ms"),
+                        GatewayFixture.settings(certificates, "wake-notice-after = 1ms"),
                         GatewayFixture.oneTenant(PoolMode.TRANSACTION),
                         (database, command) -> {},
                         new SimpleMeterRegistry())

@@ -1,6 +1,8 @@
 package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -74,8 +76,9 @@ class GatewayServerTest {
     }
 
     @BeforeEach
-    void awake() {
-        gateway.databases.asleep();
+    void awake() throws SQLException {
+        // A session of the test before may still end, and its messages would count for this test.
+        asleepAndCountConnects();
         gateway.databases.awake();
     }
 
@@ -163,7 +166,7 @@ class GatewayServerTest {
             assertState("28P01", () -> gateway.connect(other, ofBranch));
         }
         try (Connection connection = gateway.connect(ofBranch)) {
-            assertTrue(connection.isValid(60));
+            assertTrue(connection.isValid(HANG_SECONDS));
         }
     }
 
@@ -200,7 +203,7 @@ class GatewayServerTest {
                 try (Connection connection = gateway.connect()) {
                     String answer = query(connection, "SELECT 1");
                     in.countDown();
-                    assertTrue(in.await(30, TimeUnit.SECONDS));
+                    assertTrue(in.await(HANG_SECONDS, TimeUnit.SECONDS));
                     return answer;
                 }
             }));
@@ -211,7 +214,7 @@ class GatewayServerTest {
         gateway.databases.awake();
 
         for (Future<String> result : results) {
-            assertEquals("1", result.get(30, TimeUnit.SECONDS));
+            assertEquals("1", result.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
         assertEquals(1, metric("spg99_lease_acquire_total") - acquiredBefore);
     }
@@ -220,12 +223,12 @@ class GatewayServerTest {
     void givenSleepingDatabase_whenWaitingLong_thenNoticeThenConnection() throws Exception {
         gateway.databases.asleep();
         Future<Connection> connecting = clients.submit(() -> gateway.connect());
-        // The first Acquire was lost, as it were: only a later one, sent after the notice, is answered.
+        // Only an Acquire long after the notice is answered. Different threads send them, and one may be late.
         await(
                 "Acquires after the notice",
-                () -> gateway.databases.told(LeaseCommand.Acquire.class).size() >= 3);
+                () -> gateway.databases.told(LeaseCommand.Acquire.class).size() >= 10);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals(
                     "database \"app\" is waking up", connection.getWarnings().getMessage());
             assertEquals("1", query(connection, "SELECT 1"));
@@ -246,12 +249,11 @@ class GatewayServerTest {
 
     @Test
     void givenWaitingClient_whenItGoesAway_thenTheWishIsWithdrawn() throws Exception {
-        // The wish of an earlier test is not the one looked for.
-        asleepAndCountConnects();
-        Properties impatient = gateway.properties();
-        impatient.setProperty("loginTimeout", "1");
-        impatient.setProperty("socketTimeout", "1");
-        assertThrows(SQLException.class, () -> gateway.connect(impatient));
+        gateway.databases.asleep();
+        try (RawClient client = new RawClient(gateway.server.port())) {
+            client.logIn(TestPostgres.USER, TestPostgres.DATABASE, GatewayFixture.PASSWORD);
+            awaitAcquire();
+        }
         await(
                 "the release of the wish",
                 () -> !gateway.databases.told(LeaseCommand.Release.class).isEmpty());
@@ -274,7 +276,7 @@ class GatewayServerTest {
                 () -> gateway.databases.told(LeaseCommand.Acquire.class).size() >= 2);
         gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -290,7 +292,7 @@ class GatewayServerTest {
         awaitBackends(1);
         assertFalse(connecting.isDone());
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(TestPostgres.USER, query(connection, "SELECT current_user"));
             assertEquals(connects + 1, metric(CONNECTS));
@@ -305,7 +307,7 @@ class GatewayServerTest {
         awaitAcquire();
         gateway.databases.coming();
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 1, metric(CONNECTS));
         }
@@ -366,7 +368,7 @@ class GatewayServerTest {
             awaitBackends(1);
             gateway.databases.attemptFailed();
             gateway.databases.awake();
-            try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+            try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
                 assertEquals("1", query(connection, "SELECT 1"));
                 assertEquals(connects + 3, metric(CONNECTS));
                 await("one backend", () -> tenantBackends().equals("1"));
@@ -382,7 +384,7 @@ class GatewayServerTest {
         gateway.databases.comingAt(1);
         await("a connection ahead", () -> metric(CONNECTS) == connects + 1);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -393,15 +395,17 @@ class GatewayServerTest {
         double connects = asleepAndCountConnects();
         Future<Connection> connecting = clients.submit(() -> gateway.connect());
         awaitAcquire();
+        // Other classes use the same server, and have refused logins too.
+        int logged = postgres.log().length();
         postgres.admin("ALTER ROLE " + TestPostgres.USER + " NOLOGIN");
         try {
             gateway.databases.coming();
-            await("a refused login", () -> postgres.log().contains("is not permitted to log in"));
+            await("a refused login", () -> postgres.log().substring(logged).contains("is not permitted to log in"));
         } finally {
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " LOGIN");
         }
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -418,7 +422,7 @@ class GatewayServerTest {
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '" + TestPostgres.USER + "'");
         awaitBackends(0);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
             assertEquals(connects + 2, metric(CONNECTS));
         }
@@ -445,7 +449,7 @@ class GatewayServerTest {
         gateway.databases.coming();
         awaitBackends(1);
         gateway.databases.refusing(new LeaseEvent.Refused("58000", "the database is in error", ""));
-        assertEquals("58000", failed.get(30, TimeUnit.SECONDS).getSQLState());
+        assertEquals("58000", failed.get(HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
         awaitBackends(0);
     }
 
@@ -459,7 +463,7 @@ class GatewayServerTest {
         gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
         awaitBackends(0);
         gateway.databases.awake();
-        try (Connection connection = connecting.get(30, TimeUnit.SECONDS)) {
+        try (Connection connection = connecting.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -559,7 +563,7 @@ class GatewayServerTest {
                     () -> assertThrows(SQLException.class, () -> statement.execute("SELECT pg_sleep(15)")));
             awaitActivity("SELECT pg_sleep(15)");
             statement.cancel();
-            assertEquals("57014", sleeping.get(30, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57014", sleeping.get(HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
             assertEquals("1", query(connection, "SELECT 1"));
         }
     }
@@ -599,7 +603,7 @@ class GatewayServerTest {
                 Connection speaker = gateway.connect()) {
             execute(listener, "LISTEN news");
             execute(speaker, "NOTIFY news, 'hello'");
-            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(30_000);
+            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(HANG_MILLIS);
             assertEquals("hello", heard[0].getParameter());
         }
     }
@@ -663,7 +667,7 @@ class GatewayServerTest {
                 signal("CONT", backend);
             }
             // The client's JVM encrypts slowly without its optimizing compiler, so the limit only detects a hang.
-            assertEquals(rows, copied.get(5, TimeUnit.MINUTES));
+            assertEquals(rows, copied.get(3L * HANG_SECONDS, TimeUnit.SECONDS));
         }
     }
 
@@ -752,7 +756,7 @@ class GatewayServerTest {
             await("the end of the idle one", () -> !isValid(idle));
             assertEquals("2", query(busy, "SELECT 2"));
             busy.commit();
-            stopped.get(30, TimeUnit.SECONDS);
+            stopped.get(HANG_SECONDS, TimeUnit.SECONDS);
             assertFalse(isValid(busy));
         } finally {
             leaving.stop();
@@ -761,7 +765,7 @@ class GatewayServerTest {
 
     private static boolean isValid(Connection connection) {
         try {
-            return connection.isValid(30);
+            return connection.isValid(HANG_SECONDS);
         } catch (SQLException e) {
             throw new IllegalArgumentException(e);
         }
@@ -776,7 +780,7 @@ class GatewayServerTest {
                     () -> assertThrows(SQLException.class, () -> query(connection, "SELECT pg_sleep(14)")));
             awaitActivity("SELECT pg_sleep(14)");
             gateway.databases.revoke(LeaseEvent.Reason.WRITER_LOST);
-            assertEquals("57P01", failed.get(30, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57P01", failed.get(HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
         }
     }
 
@@ -790,7 +794,7 @@ class GatewayServerTest {
             awaitActivity("SELECT pg_sleep(13)");
             postgres.admin(
                     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(13)'");
-            SQLException error = failed.get(30, TimeUnit.SECONDS);
+            SQLException error = failed.get(HANG_SECONDS, TimeUnit.SECONDS);
             assertEquals("57P01", error.getSQLState());
             assertMessage("administrator command", error);
         }
@@ -832,7 +836,7 @@ class GatewayServerTest {
             Future<SQLException> failed = clients.submit(() -> assertThrows(SQLException.class, connection::commit));
             awaitWait("SyncRep");
             fault.happen();
-            return failed.get(30, TimeUnit.SECONDS);
+            return failed.get(HANG_SECONDS, TimeUnit.SECONDS);
         } finally {
             postgres.admin("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
         }
@@ -876,7 +880,7 @@ class GatewayServerTest {
     /** A pool lingers when its last client has left, and sums are made every second: both would lose it. */
     @Test
     void givenTrafficOfTheLastMoment_whenStopped_thenItIsInTheSums() throws Exception {
-        GatewayFixture stopped = new GatewayFixture(postgres, "wake-notice-after = 60s, pool.linger = 60s");
+        GatewayFixture stopped = new GatewayFixture(postgres, "wake-notice-after = 10m, pool.linger = 10m");
         stopped.databases.awake();
         try (Connection connection = stopped.connect()) {
             query(connection, "SELECT repeat('x', 10000)");
@@ -1009,9 +1013,6 @@ class GatewayServerTest {
     }
 
     private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .atMost(Duration.ofSeconds(30))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        Awaitility.await(what).pollInterval(Duration.ofMillis(10)).until(condition);
     }
 }

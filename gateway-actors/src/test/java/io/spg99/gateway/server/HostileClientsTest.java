@@ -1,5 +1,7 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -146,7 +148,7 @@ class HostileClientsTest {
             long grown = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - before;
             assertTrue(grown < 32L << 20, "direct memory grew by " + grown);
             for (Socket socket : halfOpen) {
-                socket.setSoTimeout(30_000);
+                socket.setSoTimeout(HANG_MILLIS);
                 while (socket.getInputStream().read() >= 0) {}
             }
         } finally {
@@ -186,7 +188,7 @@ class HostileClientsTest {
 
     @Test
     void givenOversizedOrTruncatedStartupPackets_then08P01() throws Exception {
-        start("login-timeout = 300ms");
+        start("");
         for (byte[] packet : List.of(
                 new byte[] {0x7f, -1, -1, -1}, new byte[] {0, 0, 0x27, 0x11}, new byte[] {0, 0, 0, 7}, new byte[8])) {
             try (RawClient client = raw()) {
@@ -194,6 +196,8 @@ class HostileClientsTest {
                 assertTrue(client.closed());
             }
         }
+        gateway().stop();
+        start("login-timeout = 300ms");
         try (RawClient client = raw()) {
             // The rest never comes: the login timeout ends it.
             assertTrue(client.send(new byte[] {0, 0, 1, 0, 0, 3}).closed());
@@ -335,7 +339,7 @@ class HostileClientsTest {
             SQLException refused =
                     assertThrows(SQLException.class, () -> gateway().connect());
             assertEquals("53300", refused.getSQLState());
-            assertTrue(only.isValid(30));
+            assertTrue(only.isValid(HANG_SECONDS));
         }
     }
 
@@ -353,7 +357,7 @@ class HostileClientsTest {
         start("");
         try (Connection connection = gateway().connect();
                 Statement statement = connection.createStatement()) {
-            gateway().server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(30, TimeUnit.SECONDS);
+            gateway().server.stop(Duration.ofSeconds(3)).toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
             SQLException told = assertThrows(SQLException.class, () -> statement.execute("SELECT 1"));
             assertEquals("57P01", told.getSQLState());
             assertThrows(SQLException.class, () -> gateway().connect());
@@ -363,7 +367,7 @@ class HostileClientsTest {
     /** libpq tries its next host only after 57P03, and only if AuthenticationOk has not come before it. */
     @Test
     void givenUnfinishedLogins_whenStopping_thenEachGets57P03BeforeAuthenticationOk() throws Exception {
-        start("wake-notice-after = 5m, wake-timeout = 10m");
+        start("wake-notice-after = 10m");
         gateway().databases.asleep();
         try (RawClient waiting = new RawClient(gateway().server.port());
                 RawClient asked = new RawClient(gateway().server.port());
@@ -374,7 +378,7 @@ class HostileClientsTest {
             asked.startTls().startup(VERSION_3, PARAMETERS).message();
             early.sslRequest().answer();
 
-            gateway().server.stop(Duration.ofMinutes(1));
+            gateway().server.stop(Duration.ofMinutes(10));
 
             assertRefusedForStop(waiting);
             assertRefusedForStop(asked);

@@ -2,6 +2,8 @@ package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -94,7 +96,7 @@ class ManyClientsTest {
             }));
         }
         for (Future<String> answer : answers) {
-            int connections = Integer.parseInt(answer.get(30, TimeUnit.SECONDS));
+            int connections = Integer.parseInt(answer.get(HANG_SECONDS, TimeUnit.SECONDS));
             assertTrue(connections <= SERVER_CONNECTIONS + 1, connections + " server connections");
         }
     }
@@ -111,8 +113,8 @@ class ManyClientsTest {
             Awaitility.await("both wait")
                     .until(() -> column(console, "SHOW POOLS", "cl_waiting").equals(List.of("2")));
             execute(console, "RESUME");
-            assertEquals("1", first.get(30, TimeUnit.SECONDS));
-            assertEquals("2", last.get(30, TimeUnit.SECONDS));
+            assertEquals("1", first.get(HANG_SECONDS, TimeUnit.SECONDS));
+            assertEquals("2", last.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
     }
 
@@ -130,7 +132,7 @@ class ManyClientsTest {
             }
             gateway.databases.awake();
             execute(CLIENTS.getFirst(), "NOTIFY news, 'number " + i + "'");
-            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(30_000);
+            PGNotification[] heard = listener.unwrap(PGConnection.class).getNotifications(HANG_MILLIS);
             assertEquals(1, heard == null ? 0 : heard.length);
             assertEquals("number " + i, heard[0].getParameter());
         }

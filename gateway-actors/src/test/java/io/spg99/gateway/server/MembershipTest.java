@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -58,7 +59,7 @@ class MembershipTest {
             Future<Connection> login = clients.submit(() -> gateway.connect());
             assertThrows(TimeoutException.class, () -> login.get(300, TimeUnit.MILLISECONDS));
             gateway.joinCluster();
-            try (Connection next = login.get(30, TimeUnit.SECONDS)) {
+            try (Connection next = login.get(HANG_SECONDS, TimeUnit.SECONDS)) {
                 assertEquals("2", query(next, "SELECT 2"));
             }
             running.commit();
@@ -90,7 +91,7 @@ class MembershipTest {
         gateway.server.leaveCluster();
         gateway.joinCluster();
 
-        try (Connection client = login.get(30, TimeUnit.SECONDS)) {
+        try (Connection client = login.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("2", query(client, "SELECT 2"));
         }
     }
@@ -118,7 +119,7 @@ class MembershipTest {
         assertFalse(login.isDone());
         gateway.joinCluster();
         gateway.databases.awake();
-        try (Connection client = login.get(30, TimeUnit.SECONDS)) {
+        try (Connection client = login.get(HANG_SECONDS, TimeUnit.SECONDS)) {
             assertEquals("2", query(client, "SELECT 2"));
         }
     }

@@ -1,6 +1,8 @@
 package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -172,7 +174,7 @@ class PoolingTest {
             }));
         }
         for (Future<Integer> sum : sums) {
-            assertEquals(190, sum.get(30, TimeUnit.SECONDS));
+            assertEquals(190, sum.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
         assertTrue(metric("spg99_pool_total_conns") <= 2);
     }
@@ -186,7 +188,7 @@ class PoolingTest {
         Future<String> waiting = clients.submit(() -> query(two, "SELECT 2"));
         assertStillWaits(waiting);
         one.commit();
-        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
@@ -216,7 +218,7 @@ class PoolingTest {
         for (Connection other : others) {
             other.close();
         }
-        assertEquals("1", query(waiting.get(30, TimeUnit.SECONDS), "SELECT 1"));
+        assertEquals("1", query(waiting.get(HANG_SECONDS, TimeUnit.SECONDS), "SELECT 1"));
     }
 
     @Test
@@ -279,7 +281,7 @@ class PoolingTest {
             Future<Connection> waiting = clients.submit(() -> connect());
             assertStillWaits(waiting);
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
-            assertEquals("1", query(waiting.get(30, TimeUnit.SECONDS), "SELECT 1"));
+            assertEquals("1", query(waiting.get(HANG_SECONDS, TimeUnit.SECONDS), "SELECT 1"));
         } finally {
             postgres.admin("ALTER ROLE " + TestPostgres.USER + " CONNECTION LIMIT -1");
         }
@@ -404,7 +406,7 @@ class PoolingTest {
             }));
         }
         for (Future<Boolean> result : results) {
-            assertTrue(result.get(30, TimeUnit.SECONDS));
+            assertTrue(result.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
     }
 
@@ -522,7 +524,7 @@ class PoolingTest {
         assertEquals("1", query(one, "SELECT 1"));
         assertStillWaits(waiting);
         execute(one, ends);
-        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
@@ -586,7 +588,7 @@ class PoolingTest {
                     clients.submit(() -> assertThrows(SQLException.class, () -> statement.execute("SELECT 2")));
             assertStillWaits(waiting);
             statement.cancel();
-            assertEquals("57014", waiting.get(30, TimeUnit.SECONDS).getSQLState());
+            assertEquals("57014", waiting.get(HANG_SECONDS, TimeUnit.SECONDS).getSQLState());
         }
         one.commit();
         assertEquals("2", query(two, "SELECT 2"));
@@ -619,7 +621,7 @@ class PoolingTest {
         Future<String> waiting = clients.submit(() -> query(two, "SELECT 2"));
         await("the client in the queue to be told of", () -> queueTold() == 1);
         one.commit();
-        assertEquals("2", waiting.get(30, TimeUnit.SECONDS));
+        assertEquals("2", waiting.get(HANG_SECONDS, TimeUnit.SECONDS));
         await("its end to be told of", () -> queueTold() == 0);
     }
 
@@ -661,7 +663,9 @@ class PoolingTest {
         execute(one, "NOTIFY moved, 'here'");
         assertEquals(
                 "here",
-                listener.unwrap(PGConnection.class).getNotifications(30_000)[0].getParameter());
+                listener.unwrap(PGConnection.class)
+                        .getNotifications(HANG_MILLIS)[0]
+                        .getParameter());
     }
 
     @Test
@@ -697,7 +701,7 @@ class PoolingTest {
             await("it has answered", () -> asAdmin("SELECT count(*) " + backend).equals("1"));
             assertFalse(answer.isDone());
             asAdmin("SELECT pg_terminate_backend(pid, 10000) " + backend);
-            assertEquals("the answer", answer.get(30, TimeUnit.SECONDS));
+            assertEquals("the answer", answer.get(HANG_SECONDS, TimeUnit.SECONDS));
             if (then.equals("goes on")) {
                 assertEquals("2", query(one, "SELECT 2"));
             } else {
@@ -724,10 +728,7 @@ class PoolingTest {
     }
 
     private static void assertStillWaits(Future<?> future) {
-        Awaitility.await("it still waits")
-                .during(Duration.ofMillis(150))
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> !future.isDone());
+        Awaitility.await("it still waits").during(Duration.ofMillis(150)).until(() -> !future.isDone());
     }
 
     private static double metric(String name) {
@@ -755,10 +756,7 @@ class PoolingTest {
     }
 
     private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .atMost(Duration.ofSeconds(30))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        Awaitility.await(what).pollInterval(Duration.ofMillis(10)).until(condition);
     }
 
     @Test

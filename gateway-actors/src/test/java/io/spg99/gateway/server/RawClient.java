@@ -1,5 +1,7 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -38,7 +40,7 @@ final class RawClient implements AutoCloseable {
 
     RawClient(int port) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(30_000);
+        socket.setSoTimeout(HANG_MILLIS);
         // Messages are written in parts, of which the second would wait 40 ms for the acknowledgement of the first.
         socket.setTcpNoDelay(true);
         in = new DataInputStream(socket.getInputStream());
@@ -182,7 +184,7 @@ final class RawClient implements AutoCloseable {
         try {
             while (in.read() >= 0) {}
         } catch (SocketTimeoutException e) {
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout(HANG_MILLIS);
         }
     }
 

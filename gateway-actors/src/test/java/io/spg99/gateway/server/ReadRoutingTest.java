@@ -16,7 +16,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
@@ -43,7 +42,6 @@ import org.junit.jupiter.api.function.Executable;
 @ExtendWith(SharedPostgres.class)
 class ReadRoutingTest {
 
-    private static final Duration HANG = Duration.ofMinutes(1);
     private static final String SESSION_MODE = "-c spg99.pool_mode=session";
 
     private static TestPostgres shared;
@@ -64,7 +62,7 @@ class ReadRoutingTest {
 
     @BeforeEach
     void start() throws Exception {
-        start("wake-timeout = 10m");
+        start("");
     }
 
     private void start(String settings) throws Exception {
@@ -97,12 +95,11 @@ class ReadRoutingTest {
     }
 
     private static void awaitMove(Connection connection, TestPostgres to) {
-        Awaitility.await("the move").atMost(HANG).until(() -> port(connection) == to.port());
+        Awaitility.await("the move").until(() -> port(connection) == to.port());
     }
 
     private void awaitDemand(Predicate<ReplicaDemand> expected) {
         Awaitility.await("the demand")
-                .atMost(HANG)
                 .until(
                         gateway.databases::lastDemand,
                         last -> last.filter(expected).isPresent());

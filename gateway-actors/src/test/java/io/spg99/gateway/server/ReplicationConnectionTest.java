@@ -13,7 +13,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -28,8 +27,6 @@ import org.postgresql.replication.PGReplicationStream;
 /** Connections with {@code replication=database}, to a stock server that would accept every command. */
 @ExtendWith(SharedPostgres.class)
 class ReplicationConnectionTest {
-
-    private static final Duration HANG = Duration.ofMinutes(1);
 
     private GatewayFixture gateway;
     private Connection admin;
@@ -88,7 +85,7 @@ class ReplicationConnectionTest {
     }
 
     private void awaitTrue(String sql) {
-        Awaitility.await(sql).atMost(HANG).until(() -> query(admin, sql).equals("t"));
+        Awaitility.await(sql).until(() -> query(admin, sql).equals("t"));
     }
 
     /** Closes the socket without a message. PgJDBC's own close can fail after the Gateway has ended a stream. */
@@ -122,7 +119,6 @@ class ReplicationConnectionTest {
             stream(consumer);
             int before = gateway.databases.told(LeaseCommand.Renew.class).size();
             Awaitility.await("a renewal")
-                    .atMost(HANG)
                     .until(() ->
                             gateway.databases.told(LeaseCommand.Renew.class).size() > before);
             LeaseCommand.Renew renewal =
@@ -144,7 +140,6 @@ class ReplicationConnectionTest {
 
             awaitNoSlot();
             Awaitility.await("a report")
-                    .atMost(HANG)
                     .until(() ->
                             !gateway.databases.told(LeaseCommand.Draining.class).isEmpty());
             LeaseCommand.Draining first =
@@ -197,7 +192,6 @@ class ReplicationConnectionTest {
 
     private void awaitBusySessions(int expected) {
         Awaitility.await("a report of " + expected + " busy sessions")
-                .atMost(HANG)
                 .until(() -> gateway.databases.told(LeaseCommand.Draining.class).stream()
                         .anyMatch(report -> report.running() + report.pinned() == expected));
     }

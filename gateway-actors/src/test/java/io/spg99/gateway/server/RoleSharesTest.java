@@ -2,6 +2,7 @@ package io.spg99.gateway.server;
 
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -85,7 +86,7 @@ class RoleSharesTest extends RolesFixture {
 
         first.getFirst().close();
 
-        assertEquals(web, query(second.get(1, TimeUnit.MINUTES), "SELECT session_user"));
+        assertEquals(web, query(second.get(HANG_SECONDS, TimeUnit.SECONDS), "SELECT session_user"));
         assertFalse(third.isDone());
     }
 
@@ -108,7 +109,7 @@ class RoleSharesTest extends RolesFixture {
         }
 
         for (Future<?> client : clients) {
-            client.get(2, TimeUnit.MINUTES);
+            client.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
         assertTrue(gateway.metric("spg99_pool_total_conns") <= 2);
     }
@@ -162,7 +163,7 @@ class RoleSharesTest extends RolesFixture {
 
         done.set(true);
         for (Future<?> client : busy) {
-            client.get(1, TimeUnit.MINUTES);
+            client.get(HANG_SECONDS, TimeUnit.SECONDS);
         }
     }
 
@@ -187,7 +188,7 @@ class RoleSharesTest extends RolesFixture {
 
         assertEquals(report, query(connect(report), "SELECT session_user"));
 
-        second.get(1, TimeUnit.MINUTES);
+        second.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertEquals(0, gateway.metric("spg99_pool_checkout_timeouts_total"));
         execute(first, "COMMIT");
         assertEquals(web, query(connect(web), "SELECT session_user"));
@@ -228,7 +229,7 @@ class RoleSharesTest extends RolesFixture {
         assertEquals(web, query(connect(web), "SELECT session_user"));
 
         done.set(true);
-        busy.get(1, TimeUnit.MINUTES);
+        busy.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -243,8 +244,8 @@ class RoleSharesTest extends RolesFixture {
 
         gateway.databases.awake();
 
-        refused.get(1, TimeUnit.MINUTES);
-        assertEquals(report, query(other.get(1, TimeUnit.MINUTES), "SELECT session_user"));
+        refused.get(HANG_SECONDS, TimeUnit.SECONDS);
+        assertEquals(report, query(other.get(HANG_SECONDS, TimeUnit.SECONDS), "SELECT session_user"));
     }
 
     @Test

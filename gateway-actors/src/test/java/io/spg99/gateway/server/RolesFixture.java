@@ -97,10 +97,7 @@ abstract class RolesFixture {
     }
 
     static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what)
-                .atMost(Duration.ofMinutes(1))
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        Awaitility.await(what).pollInterval(Duration.ofMillis(10)).until(condition);
     }
 
     static void assertFails(String state, String text, Executable action) {

@@ -37,7 +37,7 @@ class SessionLimitsTest {
 
     @BeforeAll
     static void start(TestPostgres postgres) throws Exception {
-        gateway = new GatewayFixture(postgres, "wake-notice-after = 60s, pool.statement-bytes = " + BUDGET_BYTES);
+        gateway = new GatewayFixture(postgres, "wake-notice-after = 10m, pool.statement-bytes = " + BUDGET_BYTES);
         gateway.databases.serverConnections(2);
         gateway.databases.awake();
     }

@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
@@ -41,8 +42,8 @@ class SlowStartTest {
                     start.begin();
                     assertEquals(4, most(start));
                 })
-                .get(30, TimeUnit.SECONDS);
-        over.get(30, TimeUnit.SECONDS);
-        assertFalse(loop.submit(start::isUnderWay).get(30, TimeUnit.SECONDS));
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
+        over.get(HANG_SECONDS, TimeUnit.SECONDS);
+        assertFalse(loop.submit(start::isUnderWay).get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 }

@@ -123,6 +123,8 @@ final class TestPostgres {
                 wal_level = logical
                 shared_buffers = 32MB
                 max_connections = 60
+                # Only the Gateway may end a stream that a test waits for.
+                wal_sender_timeout = 0
                 # Never there: with synchronous_commit = on, a commit waits for ever.
                 synchronous_standby_names = 'sk1'
                 synchronous_commit = local

@@ -24,7 +24,7 @@ abstract class TwoServerConnections {
     @BeforeAll
     void start(TestPostgres shared) throws Exception {
         postgres = shared;
-        gateway = new GatewayFixture(postgres, "wake-notice-after = 60s");
+        gateway = new GatewayFixture(postgres, "wake-notice-after = 10m");
         // A role that is not alone leaves one connection to the others.
         gateway.databases.serverConnections(postgres.userIsOwner() ? 2 : 3);
         gateway.databases.awake();

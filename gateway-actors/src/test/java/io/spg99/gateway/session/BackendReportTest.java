@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,7 +44,7 @@ class BackendReportTest {
 
     @Test
     void givenAnyValues_thenTheyAreReadAsTheyWere_andNoPartOfAReportIsTakenForOne() {
-        long seed = System.nanoTime();
+        long seed = Seed.get();
         Random random = new Random(seed);
         for (int round = 0; round < 500; round++) {
             Map<String, String> settings = new HashMap<>();

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,7 @@ class DeclarationsTest {
     private static String shell(String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("/bin/sh"));
         command.addAll(List.of(arguments));
-        return Programs.run(command, Map.of("PATH", System.getenv("PATH")), "", Duration.ofMinutes(2));
+        return Programs.run(command, Map.of("PATH", System.getenv("PATH")), "", HANG);
     }
 
     @Test

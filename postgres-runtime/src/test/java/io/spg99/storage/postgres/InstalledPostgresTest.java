@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -58,7 +58,7 @@ class InstalledPostgresTest {
                                 "--auth=reject")),
                 PostgresProcess.environment(),
                 "",
-                Duration.ofMinutes(2));
+                HANG);
         Files.delete(binaries.extensions().resolve("colour.control"));
         assertTrue(Files.exists(home.resolve("share/postgresql/extension/colour.control")));
     }

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -30,7 +30,7 @@ class PostgresBinariesTest {
                 platform.user().command(List.of(binaries.program("postgres").toString(), "--version")),
                 PostgresProcess.environment(),
                 "",
-                Duration.ofSeconds(10));
+                HANG);
 
         assertEquals("postgres (PostgreSQL) " + binaries.version(), answer.strip());
     }

@@ -1,5 +1,7 @@
 package io.spg99.storage.postgres;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -46,7 +48,7 @@ class PostgresProcessTest {
                                 "--auth=reject")),
                 PostgresProcess.environment(),
                 "",
-                Duration.ofMinutes(1));
+                HANG);
         return pgdata;
     }
 
@@ -67,11 +69,11 @@ class PostgresProcessTest {
     void givenServer_whenStoppedAndStartedAndBroken_thenItSaysWhatHappened() throws Exception {
         Path pgdata = initdb();
         PostgresProcess server = start(pgdata, QUIET);
-        server.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        server.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         assertTrue(server.isAlive());
-        int status = server.stop(PostgresProcess.Stop.FAST, Duration.ofMinutes(1))
+        int status = server.stop(PostgresProcess.Stop.FAST, HANG)
                 .toCompletableFuture()
-                .get(30, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
         assertEquals(0, status);
         assertTrue(PgControl.read(pgdata).isShutDown());
         assertFalse(Files.exists(pgdata.resolve("postmaster.pid")));
@@ -79,25 +81,25 @@ class PostgresProcessTest {
         PostgresProcess broken = start(pgdata, Map.of("shared_buffers", "none"));
         ExecutionException e = assertThrows(
                 ExecutionException.class,
-                () -> broken.ready().toCompletableFuture().get(30, TimeUnit.SECONDS));
+                () -> broken.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS));
         assertTrue(e.toString().contains("shared_buffers"), e.getMessage());
 
         PostgresProcess immediate = start(pgdata, QUIET);
-        immediate.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        immediate.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         immediate
                 .stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO)
                 .toCompletableFuture()
-                .get(30, TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
         assertFalse(PgControl.read(pgdata).isShutDown());
 
         PostgresProcess killed = start(pgdata, QUIET);
-        killed.ready().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        killed.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         String segment = Files.readAllLines(pgdata.resolve("postmaster.pid"))
                 .get(6)
                 .strip()
                 .replaceFirst(".*\\s", "");
         killed.kill();
-        assertEquals(137, killed.exit().toCompletableFuture().get(30, TimeUnit.SECONDS));
+        assertEquals(137, killed.exit().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS));
         PostgresProcess.removeRemains(pgdata);
         assertFalse(
                 Files.readAllLines(Path.of("/proc/sysvipc/shm")).stream()
@@ -117,7 +119,7 @@ class PostgresProcessTest {
                 false,
                 line -> {}));
 
-        assertEquals(137, server.exit().toCompletableFuture().get(30, TimeUnit.SECONDS));
+        assertEquals(137, server.exit().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS));
         assertTrue(server.lastError().contains("/nowhere/library.so"), server.lastError());
     }
 
@@ -180,6 +182,7 @@ class PostgresProcessTest {
 
             owner.destroyForcibly();
 
+            // Own limit: the product guarantees it.
             await("postmaster and children are gone")
                     .atMost(ORPHAN_LIMIT)
                     .until(() -> processes.stream().noneMatch(ProcessHandle::isAlive));

@@ -16,7 +16,7 @@ class ProgramsTest {
     /** Runs a program that takes long: as PostgreSQL's user, if its argument is true. */
     static final class Caller {
         public static void main(String[] arguments) throws IOException {
-            List<String> program = List.of("sleep", "120");
+            List<String> program = List.of("sleep", "620");
             Duration deadline = Duration.ofMinutes(3);
             if (Boolean.parseBoolean(arguments[0])) {
                 Programs.run(OsUser.forPostgres(), program, PostgresProcess.environment(), "", deadline);
@@ -41,7 +41,6 @@ class ProgramsTest {
         ProcessHandle program;
         try {
             program = await("the program runs")
-                    .atMost(Duration.ofSeconds(30))
                     .until(() -> caller.children().filter(ProgramsTest::sleeps).findAny(), Optional::isPresent)
                     .orElseThrow();
         } finally {
@@ -52,6 +51,6 @@ class ProgramsTest {
 
     /** Not while it is still {@code setpriv}, and not as a zombie. */
     private static boolean sleeps(ProcessHandle process) {
-        return process.info().commandLine().orElse("").matches("\\S*sleep 120");
+        return process.info().commandLine().orElse("").matches("\\S*sleep 620");
     }
 }

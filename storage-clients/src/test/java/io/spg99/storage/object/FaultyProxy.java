@@ -1,5 +1,8 @@
 package io.spg99.storage.object;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
@@ -9,7 +12,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -42,7 +44,7 @@ final class FaultyProxy implements AutoCloseable {
     private final int port;
     private final HttpClient client = HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(Duration.ofSeconds(30))
+            .connectTimeout(HANG)
             .build();
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Queue<Integer> answers = new ConcurrentLinkedQueue<>();
@@ -81,7 +83,7 @@ final class FaultyProxy implements AutoCloseable {
         try (exchange) {
             byte[] body = exchange.getRequestBody().readAllBytes();
             if (answer == STALL) {
-                closed.await(30, TimeUnit.SECONDS);
+                closed.await(HANG_SECONDS, TimeUnit.SECONDS);
             } else if (answer == PASS) {
                 pass(exchange, handOn(exchange, body));
             } else {

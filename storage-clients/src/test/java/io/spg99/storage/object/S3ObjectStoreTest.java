@@ -70,7 +70,6 @@ class S3ObjectStoreTest {
                 .start();
         store = new S3ObjectStore(settings(port));
         Awaitility.await("the server answers")
-                .atMost(Duration.ofSeconds(90))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> {
                     try (Socket connected = new Socket(InetAddress.getLoopbackAddress(), port)) {

@@ -1,5 +1,6 @@
 package io.spg99.storage.object;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -95,7 +96,7 @@ class S3ParallelTest {
             } else if (query.contains("list-type")) {
                 send(exchange, 200, listing());
             } else {
-                together.await(60, TimeUnit.SECONDS);
+                together.await(HANG_SECONDS, TimeUnit.SECONDS);
                 if (method.equals("GET")) {
                     sendRange(exchange);
                 } else {

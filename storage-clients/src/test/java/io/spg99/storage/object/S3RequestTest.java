@@ -1,5 +1,6 @@
 package io.spg99.storage.object;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -109,7 +110,7 @@ class S3RequestTest {
 
     @Test
     void givenALargeObject_whenPut_thenItHasAChecksumAndTheSessionAndDoesNotWaitForLeave() throws IOException {
-        try (S3ObjectStore store = store(Duration.ofSeconds(30))) {
+        try (S3ObjectStore store = store(HANG)) {
             assertTrue(store.putIfAbsent("a", new byte[3 << 20]));
         }
 

@@ -40,12 +40,9 @@ class WalQuorumTest {
     private static final Lsn START = new Lsn(0x100000);
     private static final TimelineBase BASE = new TimelineBase(TIMELINE, 1, 1 << 20, START, new byte[100]);
     private static final WriterAddress WRITER = new WriterAddress("localhost", 1);
-    private static final WalQuorumSettings QUICK = new WalQuorumSettings(
-            Duration.ofMillis(800),
-            Duration.ofMillis(100),
-            Duration.ofMillis(200),
-            Duration.ofMillis(20),
-            Duration.ofMillis(100));
+
+    /** No test reaches this deadline. A test of the deadline starts a quorum of its own. */
+    private static final WalQuorumSettings QUICK = withDeadline(Duration.ofDays(1));
 
     private final ActorTestKit kit = ActorTestKit.create();
     private final Map<SafekeeperId, TestProbe<SafekeeperCommand>> probes = new HashMap<>();
@@ -81,6 +78,19 @@ class WalQuorumTest {
     @AfterEach
     void stop() {
         kit.shutdownTestKit();
+    }
+
+    private static WalQuorumSettings withDeadline(Duration deadline) {
+        return new WalQuorumSettings(
+                deadline,
+                Duration.ofMillis(100),
+                Duration.ofMillis(200),
+                Duration.ofMillis(20),
+                Duration.ofMillis(100));
+    }
+
+    private ActorRef<QuorumCommand> givingUpAfter(Duration deadline) {
+        return kit.spawn(WalQuorum.create(BASE, () -> reachable, withDeadline(deadline)));
     }
 
     private static Lsn at(long offset) {
@@ -196,7 +206,7 @@ class WalQuorumTest {
 
     @Test
     void givenOneAnswer_whenTheDeadlinePasses_thenUnavailable() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        givingUpAfter(Duration.ofMillis(800)).tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
 
         asker.expectMessageClass(QuorumReply.Unavailable.class);
@@ -263,7 +273,7 @@ class WalQuorumTest {
 
     @Test
     void givenAnUnknownTimeline_whenPreparing_thenItIsNoVote() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        givingUpAfter(Duration.ofMillis(800)).tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         expect(SK2, SafekeeperCommand.Promise.class).replyTo().tell(new SafekeeperReply.UnknownTimeline(SK2, TIMELINE));
 
@@ -324,13 +334,15 @@ class WalQuorumTest {
 
     @Test
     void givenAChoice_whenItWasInVainAndIsAskedForAgain_thenAnotherNumberIsNeeded() {
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        // The choice must be made before the deadline, also on a busy machine.
+        ActorRef<QuorumCommand> hurried = givingUpAfter(Duration.ofSeconds(5));
+        hurried.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
         promise(SK1, 2, history(), 100);
         promise(SK2, 2, history(), 100);
         expect(SK1, SafekeeperCommand.Establish.class);
         asker.expectMessageClass(QuorumReply.Unavailable.class);
 
-        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        hurried.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
 
         asker.expectMessage(new QuorumReply.Superseded(2, 2));
     }
@@ -486,7 +498,7 @@ class WalQuorumTest {
     }
 
     private void awaitLags(Map<SafekeeperId, Long> expected) {
-        Awaitility.await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> assertEquals(expected, lags.get()));
+        Awaitility.await().untilAsserted(() -> assertEquals(expected, lags.get()));
     }
 
     /** Safekeepers that answer GetPosition with what {@code flushed} has for them at that time. */
@@ -556,7 +568,7 @@ class WalQuorumTest {
 
         answerPositions(2, Map.of(SK1, 9000L, SK2, 500L, SK3, 700L));
 
-        Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> confirm(2).equals(Optional.of(at(700))));
+        Awaitility.await().until(() -> confirm(2).equals(Optional.of(at(700))));
     }
 
     @Test
@@ -807,7 +819,7 @@ class WalQuorumTest {
         }
         asker.expectMessageClass(QuorumReply.Created.class);
 
-        quorum.tell(new QuorumCommand.Delete(asker.getRef()));
+        givingUpAfter(Duration.ofMillis(800)).tell(new QuorumCommand.Delete(asker.getRef()));
         for (SafekeeperId id : List.of(SK1, SK2)) {
             expect(id, SafekeeperCommand.Delete.class).replyTo().tell(new SafekeeperReply.Deleted(id, TIMELINE));
         }

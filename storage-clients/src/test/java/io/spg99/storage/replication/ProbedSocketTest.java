@@ -1,5 +1,6 @@
 package io.spg99.storage.replication;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -46,7 +47,7 @@ class ProbedSocketTest {
     }
 
     private static void probe(ServerSocketChannel server, Socket socket, SocketAddress address) throws Exception {
-        socket.connect(address, 30_000);
+        socket.connect(address, HANG_MILLIS);
         try (SocketChannel peer = server.accept()) {
             InputStream in = socket.getInputStream();
             socket.setSoTimeout(UnixSocket.PROBE_MILLIS);
@@ -62,7 +63,7 @@ class ProbedSocketTest {
             }
             assertTrue(sooner > PROBES / 2, "probes that did not wait: " + sooner);
 
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout(HANG_MILLIS);
             peer.write(ByteBuffer.wrap(new byte[] {7, 8}));
             assertEquals(7, in.read());
             socket.setSoTimeout(UnixSocket.PROBE_MILLIS);

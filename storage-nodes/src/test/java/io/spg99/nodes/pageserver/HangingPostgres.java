@@ -18,7 +18,7 @@ final class HangingPostgres {
     HangingPostgres(PostgresBinaries real, Path directory) throws IOException {
         this.real = real;
         this.program = FileTree.makeOpen(directory).resolve("postgres");
-        write("echo $$ > \"$2/postgres.started\"; exec sleep 60");
+        write("echo $$ > \"$2/postgres.started\"; exec sleep 600");
     }
 
     PostgresBinaries binaries() {

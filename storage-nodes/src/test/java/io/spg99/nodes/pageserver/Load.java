@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -309,7 +311,6 @@ final class Load {
         long[] before = new long[CLIENTS];
         Arrays.setAll(before, acknowledged::get);
         Awaitility.await("clients at work")
-                .atMost(TestTimelines.PATIENCE.multipliedBy(4))
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> !failures.isEmpty()
                         || IntStream.range(0, CLIENTS)
@@ -326,10 +327,10 @@ final class Load {
     /** Waits for the clients' end, which is the server's. */
     void end() throws Exception {
         for (Thread thread : threads) {
-            assertTrue(thread.join(TestTimelines.PATIENCE), "it ends with its server: " + thread.getName());
+            assertTrue(thread.join(HANG), "it ends with its server: " + thread.getName());
         }
         if (pgbench != null) {
-            assertTrue(pgbench.waitFor(TestTimelines.PATIENCE.toSeconds(), TimeUnit.SECONDS), "pgbench ends too");
+            assertTrue(pgbench.waitFor(HANG_SECONDS, TimeUnit.SECONDS), "pgbench ends too");
             Matcher processed = PROCESSED.matcher(Files.readString(timeline.pgbenchOutput()));
             benchAcknowledged += processed.find() ? Long.parseLong(processed.group(1)) : 0;
             pgbench = null;

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -40,22 +41,16 @@ import org.junit.jupiter.api.Test;
 class PageserverTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** For the Pageserver's own limits, which must not end a wait of a test. */
+    private static final Duration NEVER = Duration.ofDays(1);
+
     private static final TimelineBase BASE = new TimelineBase(
             new TimelineId("0123456789abcdef0123456789abcdef"), 7, 4 << 20, new Lsn(0x1000000), new byte[160]);
 
     /** A segment of WAL is enough, and age never comes. */
     private static final PageserverSettings SETTINGS = new PageserverSettings(
-            1,
-            16,
-            PATIENCE,
-            1,
-            4 << 20,
-            Duration.ofDays(1),
-            Duration.ofMillis(1),
-            PATIENCE,
-            Duration.ofMillis(10),
-            Duration.ofDays(1));
+            1, 16, NEVER, 1, 4 << 20, NEVER, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER);
 
     private final Maker maker = new Maker();
     private final TestProbe<PageserverReply> asker = KIT.createTestProbe(PageserverReply.class);
@@ -127,11 +122,11 @@ class PageserverTest {
         }
 
         void collected() throws InterruptedException {
-            assertEquals(BASE.timeline(), collections.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS));
+            assertEquals(BASE.timeline(), collections.poll(HANG_SECONDS, TimeUnit.SECONDS));
         }
 
         RedoJob next() throws InterruptedException {
-            RedoJob job = jobs.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            RedoJob job = jobs.poll(HANG_SECONDS, TimeUnit.SECONDS);
             if (job == null) {
                 throw new AssertionError("expected a run");
             }
@@ -173,7 +168,7 @@ class PageserverTest {
     }
 
     private void expectSnapshot(long end) {
-        asker.expectMessage(PATIENCE, snapshot(end));
+        asker.expectMessage(snapshot(end));
     }
 
     @Test
@@ -196,7 +191,7 @@ class PageserverTest {
         maker.storedBytes = 2000;
         advance(0x1401000, false);
         asker.expectMessage(
-                PATIENCE, new PageserverReply.Snapshot(BASE.timeline(), new Lsn(0x1001000), new Lsn(0x1000000), 2000));
+                new PageserverReply.Snapshot(BASE.timeline(), new Lsn(0x1001000), new Lsn(0x1000000), 2000));
     }
 
     @Test
@@ -216,8 +211,7 @@ class PageserverTest {
     /** Returns a Pageserver with a snapshot at 0x1001000, whose next one costs as much as 16 MB of WAL pay for. */
     private ActorRef<PageserverCommand> withCostlyWork(Duration age) throws InterruptedException {
         Duration delay = Duration.ofMillis(1);
-        PageserverSettings settings =
-                new PageserverSettings(1, 16, PATIENCE, 1, 4 << 20, age, delay, PATIENCE, delay, Duration.ofDays(1));
+        PageserverSettings settings = new PageserverSettings(1, 16, NEVER, 1, 4 << 20, age, delay, NEVER, delay, NEVER);
         ActorRef<PageserverCommand> told =
                 KIT.spawn(Pageserver.create(settings.withMaxWalForSnapshot(64 << 20), maker, Clock.systemUTC()));
         advance(told, 0x1001000, true, false);
@@ -230,7 +224,7 @@ class PageserverTest {
 
     @Test
     void givenCostlySnapshots_whenWalArrives_thenEachWaitsForTheWalThatPaysForIt() throws Exception {
-        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofDays(1));
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER);
         advance(told, 0x1401000, false, false);
         assertTrue(maker.next().mayWait());
         advance(told, 0x2000000, false, false);
@@ -248,7 +242,7 @@ class PageserverTest {
 
     @Test
     void givenAPostponedSnapshot_whenCommitsWaitOrTheGenerationEnds_thenItIsMadeAtOnce() throws Exception {
-        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofDays(1));
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER);
         advance(told, 0x1401000, false, false);
         assertTrue(maker.next().mayWait());
         advance(told, 0x1401000, false, false);
@@ -273,18 +267,14 @@ class PageserverTest {
     void givenABusyWriter_whenToldOfItAllTheTime_thenThatDoesNotPutItsSnapshotOff() {
         Duration delay = Duration.ofMillis(200);
         ActorRef<PageserverCommand> patient = KIT.spawn(Pageserver.create(
-                new PageserverSettings(
-                        1, 16, PATIENCE, 1, 4 << 20, Duration.ofDays(1), delay, PATIENCE, delay, Duration.ofDays(1)),
+                new PageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, delay, NEVER, delay, NEVER),
                 maker,
                 Clock.systemUTC()));
         AtomicLong end = new AtomicLong(0x1001000);
-        Awaitility.await("a run")
-                .atMost(PATIENCE)
-                .pollInterval(delay.dividedBy(10))
-                .until(() -> {
-                    advance(patient, end.addAndGet(0x1000), true, false);
-                    return !maker.jobs.isEmpty();
-                });
+        Awaitility.await("a run").pollInterval(delay.dividedBy(10)).until(() -> {
+            advance(patient, end.addAndGet(0x1000), true, false);
+            return !maker.jobs.isEmpty();
+        });
     }
 
     @Test
@@ -321,7 +311,7 @@ class PageserverTest {
         while (!last.end().equals(new Lsn(0x1002000))) {
             last = maker.next();
         }
-        asker.receiveMessage(PATIENCE);
+        asker.receiveMessage();
     }
 
     @Test
@@ -364,7 +354,7 @@ class PageserverTest {
         maker.collected();
 
         TestProbe<Object> identities = KIT.createTestProbe();
-        identities.awaitAssert(PATIENCE, () -> {
+        identities.awaitAssert(() -> {
             Adapter.toClassic(KIT.system())
                     .actorSelection(forgetful.path().child("*"))
                     .tell(new Identify(1), Adapter.toClassic(identities.getRef()));
@@ -384,14 +374,14 @@ class PageserverTest {
         advance(0x1001000, true);
         maker.next();
         pageserver.tell(new PageserverCommand.Forget(BASE.timeline(), asker.getRef()));
-        asker.expectMessage(PATIENCE, new PageserverReply.Forgotten(BASE.timeline()));
+        asker.expectMessage(new PageserverReply.Forgotten(BASE.timeline()));
         assertEquals(0, maker.interrupted.getCount(), "the worker was interrupted before the answer");
     }
 
     @Test
     void givenAnUnknownTimeline_whenForgotten_thenItIsAnsweredAtOnce() {
         pageserver.tell(new PageserverCommand.Forget(BASE.timeline(), asker.getRef()));
-        asker.expectMessage(PATIENCE, new PageserverReply.Forgotten(BASE.timeline()));
+        asker.expectMessage(new PageserverReply.Forgotten(BASE.timeline()));
     }
 
     @Test
@@ -400,16 +390,7 @@ class PageserverTest {
         Duration age = Duration.ofMillis(500);
         ActorRef<PageserverCommand> told = KIT.spawn(Pageserver.create(
                 new PageserverSettings(
-                        1,
-                        16,
-                        PATIENCE,
-                        1,
-                        4 << 20,
-                        age,
-                        Duration.ofMillis(1),
-                        PATIENCE,
-                        Duration.ofMillis(10),
-                        Duration.ofDays(1)),
+                        1, 16, NEVER, 1, 4 << 20, age, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER),
                 maker,
                 Clock.systemUTC()));
         advance(told, 0x1001000, true, false);
@@ -455,16 +436,7 @@ class PageserverTest {
         Gate gate = new Gate();
         ActorRef<PageserverCommand> told = KIT.spawn(Pageserver.create(
                 new PageserverSettings(
-                        2,
-                        16,
-                        PATIENCE,
-                        1,
-                        4 << 20,
-                        Duration.ofDays(1),
-                        Duration.ofMillis(1),
-                        PATIENCE,
-                        Duration.ofMillis(10),
-                        Duration.ofDays(1)),
+                        2, 16, NEVER, 1, 4 << 20, NEVER, Duration.ofMillis(1), NEVER, Duration.ofMillis(10), NEVER),
                 gate,
                 Clock.systemUTC()));
         for (int i = 0; i < 5; i++) {
@@ -492,7 +464,7 @@ class PageserverTest {
                 assertEquals(null, gate.begun.poll(50, TimeUnit.MILLISECONDS), "two run already");
                 gate.permits.release();
             }
-            TimelineId next = gate.begun.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            TimelineId next = gate.begun.poll(HANG_SECONDS, TimeUnit.SECONDS);
             assertTrue(next != null && seen.add(next), "each once: " + next + " seen=" + seen);
         }
         gate.permits.release(2);
@@ -515,6 +487,6 @@ class PageserverTest {
                 false,
                 false,
                 other.getRef()));
-        other.expectMessage(PATIENCE, snapshot(0x1001000));
+        other.expectMessage(snapshot(0x1001000));
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.thread.Blocking;
@@ -26,11 +27,11 @@ class PreparationQueuesTest {
                     .toList();
 
             assertEquals(
-                    "served", Blocking.run(queues.of("other"), () -> "served").get(1, TimeUnit.MINUTES));
+                    "served", Blocking.run(queues.of("other"), () -> "served").get(HANG_SECONDS, TimeUnit.SECONDS));
 
             end.complete("ended");
             for (Future<String> script : slow) {
-                assertEquals("ended", script.get(1, TimeUnit.MINUTES));
+                assertEquals("ended", script.get(HANG_SECONDS, TimeUnit.SECONDS));
             }
         } finally {
             threads.shutdownNow();

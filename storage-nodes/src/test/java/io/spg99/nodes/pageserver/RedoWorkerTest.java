@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -142,7 +143,6 @@ class RedoWorkerTest {
         Workload.run(connection, "UPDATE t SET n = n + 1 WHERE " + rows, "CHECKPOINT");
         Lsn end = Lsn.parse(Workload.ask(connection, "SELECT pg_current_wal_flush_lsn()"));
         Awaitility.await("the quorum position")
-                .atMost(TestTimelines.PATIENCE)
                 .until(() -> !timeline.quorumPosition().isBefore(end));
         RedoJob job = timeline.running(end);
         return worker.advance(new RedoJob(job.base(), job.image(), job.history(), end, job.sources(), true));
@@ -202,7 +202,6 @@ class RedoWorkerTest {
 
         postgres.mend();
         Manifest made = Awaitility.await("a snapshot")
-                .atMost(TestTimelines.PATIENCE.multipliedBy(2))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> worker.advance(job).newest().orElseThrow(), snapshot -> true);
         assertEquals(job.end(), made.end());
@@ -360,9 +359,7 @@ class RedoWorkerTest {
         void goOver(Connection connection) throws Exception {
             Manifest made = timeline.publish(worker, connection);
             snapshots++;
-            Awaitility.await("the generation reads the new snapshot")
-                    .atMost(TestTimelines.PATIENCE)
-                    .until(() -> timeline.reads(made));
+            Awaitility.await("the generation reads the new snapshot").until(() -> timeline.reads(made));
             goneOver++;
             assertEquals(content, content(connection));
             assertEquals(
@@ -399,12 +396,8 @@ class RedoWorkerTest {
         Path pgdata = directory.resolve(timeline.base.timeline().value());
         Path pid = pgdata.resolve("postmaster.pid");
         CompletableFuture<?> run = advanceInBackground(worker, job);
-        Awaitility.await("redo runs")
-                .atMost(TestTimelines.PATIENCE)
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> run.isDone() || Files.exists(pid));
+        Awaitility.await("redo runs").pollInterval(Duration.ofMillis(1)).until(() -> run.isDone() || Files.exists(pid));
         Awaitility.await("redo has ended")
-                .atMost(TestTimelines.PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> !replayed || run.isDone() || !Files.exists(pid));
         try (Stream<Path> all = Files.list(directory)) {
@@ -413,7 +406,7 @@ class RedoWorkerTest {
             }
         }
         try {
-            run.get(2, TimeUnit.MINUTES);
+            run.get(HANG_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             // Or it was done already.
         }
@@ -479,7 +472,7 @@ class RedoWorkerTest {
             CompletableFuture<Optional<Manifest>> run = advanceInBackground(timelines.redoWorker(store), job);
             kill(timeline, run, random.nextInt(100), round % 2 == 1);
             try {
-                run.get(1, TimeUnit.MINUTES);
+                run.get(HANG_SECONDS, TimeUnit.SECONDS);
             } catch (ExecutionException e) {
                 failed++;
             }
@@ -510,7 +503,6 @@ class RedoWorkerTest {
                 .resolve(timeline.base.timeline().value())
                 .resolve("postmaster.pid");
         Awaitility.await("redo runs")
-                .atMost(TestTimelines.PATIENCE)
                 .pollInterval(Duration.ofMillis(1))
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> run.isDone() || Files.readAllLines(pid).size() > 3);
@@ -728,7 +720,7 @@ class RedoWorkerTest {
         PostgresProcess server = PostgresProcess.start(
                 new PostgresProcess.Launch(timelines.binaries, timelines.user, pgdata, Map.of(), false, line -> {}));
         try {
-            server.ready().toCompletableFuture().get(1, TimeUnit.MINUTES);
+            server.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
             try (Connection connection =
                     TestTimelines.connect(pgdata.resolve(".s.PGSQL.5432"), TestTimelines.DATABASE)) {
                 Workload.check(connection);

@@ -18,7 +18,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -52,7 +51,6 @@ class S3RedoTest {
                     .PUT(HttpRequest.BodyPublishers.noBody())
                     .build();
             Awaitility.await("the server answers")
-                    .atMost(Duration.ofSeconds(90))
                     .ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> client.send(make, HttpResponse.BodyHandlers.discarding())
                                     .statusCode()

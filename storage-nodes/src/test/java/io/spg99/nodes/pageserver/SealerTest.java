@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import static io.spg99.nodes.pageserver.Workload.ask;
 import static io.spg99.nodes.pageserver.Workload.run;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -460,16 +461,15 @@ class SealerTest {
         Thread thread = Thread.ofPlatform().start(seal);
         Path pgdata = timelines.root.resolve("seals").resolve(request.timeline().value());
         ProcessHandle server = Awaitility.await("the server")
-                .atMost(TestTimelines.PATIENCE)
                 .until(() -> HangingPostgres.runningIn(pgdata), Optional::isPresent)
                 .orElseThrow();
 
         thread.interrupt();
 
-        ExecutionException failure = assertThrows(
-                ExecutionException.class, () -> seal.get(TestTimelines.PATIENCE.toSeconds(), TimeUnit.SECONDS));
+        ExecutionException failure =
+                assertThrows(ExecutionException.class, () -> seal.get(HANG_SECONDS, TimeUnit.SECONDS));
         assertInstanceOf(IOException.class, failure.getCause());
-        server.onExit().get(TestTimelines.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        server.onExit().get(HANG_SECONDS, TimeUnit.SECONDS);
         try (Stream<Path> left = Files.list(timelines.root.resolve("seals"))) {
             assertEquals(List.of(), left.toList());
         }

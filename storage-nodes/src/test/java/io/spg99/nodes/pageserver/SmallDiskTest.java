@@ -5,6 +5,7 @@ import static io.spg99.nodes.pageserver.BigTable.ROWS;
 import static io.spg99.nodes.pageserver.BigTable.diskUse;
 import static io.spg99.nodes.pageserver.BigTable.filled;
 import static io.spg99.nodes.pageserver.BigTable.store;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -45,9 +46,7 @@ class SmallDiskTest {
     }
 
     private static void awaitHeld(TestTimelines.Timeline timeline, Manifest snapshot) {
-        Awaitility.await("it reads the new snapshot, and no other")
-                .atMost(TestTimelines.PATIENCE)
-                .until(() -> timeline.reads(snapshot));
+        Awaitility.await("it reads the new snapshot, and no other").until(() -> timeline.reads(snapshot));
     }
 
     /** Each row must have the version that the one before wrote. */
@@ -104,11 +103,9 @@ class SmallDiskTest {
                 });
                 Manifest snapshot = timeline.publish(worker, connection);
                 awaitHeld(timeline, snapshot);
-                writing.get(1, TimeUnit.MINUTES);
+                writing.get(HANG_SECONDS, TimeUnit.SECONDS);
                 awaitHeld(timeline, timeline.publish(worker, connection));
-                Awaitility.await("the disk is small again")
-                        .atMost(TestTimelines.PATIENCE)
-                        .until(() -> diskUse(table) < 24 << 20);
+                Awaitility.await("the disk is small again").until(() -> diskUse(table) < 24 << 20);
                 long sum = 0;
                 for (int version : versions) {
                     sum += version;
@@ -128,7 +125,6 @@ class SmallDiskTest {
             Manifest withHalf = timeline.publish(worker, connection);
             Awaitility.await("it goes on reading the snapshot it has, and keeps the one it will read")
                     .during(Duration.ofMillis(2500))
-                    .atMost(TestTimelines.PATIENCE)
                     .until(() -> {
                         List<String> held = timeline.held();
                         return held.size() == 2 && held.containsAll(before);
@@ -175,9 +171,7 @@ class SmallDiskTest {
             assertTrue(diskUse(relations) > before + (60 << 20), "bytes=" + diskUse(relations));
             for (int round = 0; round < 2; round++) {
                 awaitHeld(timeline, timeline.publish(worker, connection));
-                Awaitility.await("the disk is small")
-                        .atMost(TestTimelines.PATIENCE)
-                        .until(() -> diskUse(relations) < before + (24 << 20));
+                Awaitility.await("the disk is small").until(() -> diskUse(relations) < before + (24 << 20));
                 assertEquals("80000 3200040000 36000000", Workload.ask(connection, sums + "fresh"));
                 assertEquals("200000 20000100000 40000000", Workload.ask(connection, sums + "big"));
                 Workload.run(
@@ -226,7 +220,7 @@ class SmallDiskTest {
             Path table = timeline.pgdata().resolve(Workload.ask(connection, "SELECT pg_relation_filepath('big')"));
             assertTrue(diskUse(table) > 40 << 20, "bytes=" + diskUse(table));
             awaitHeld(timeline, timeline.publish(worker, connection));
-            Awaitility.await("the disk is small").atMost(TestTimelines.PATIENCE).until(() -> diskUse(table) < 12 << 20);
+            Awaitility.await("the disk is small").until(() -> diskUse(table) < 12 << 20);
             assertEquals("200000 20000100000", Workload.ask(connection, ROWS));
         }
         timeline.kill();

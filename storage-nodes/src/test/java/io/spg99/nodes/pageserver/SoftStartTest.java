@@ -5,6 +5,7 @@ import static io.spg99.nodes.pageserver.BigTable.ROWS;
 import static io.spg99.nodes.pageserver.BigTable.diskUse;
 import static io.spg99.nodes.pageserver.BigTable.filled;
 import static io.spg99.nodes.pageserver.BigTable.store;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -152,7 +153,6 @@ class SoftStartTest {
             assertEquals(EXPECTED, Workload.ask(connection, ROWS));
             assertTrue(diskUse(table) > 20 << 20, "bytes=" + diskUse(table));
             Awaitility.await("the extension says so")
-                    .atMost(TestTimelines.PATIENCE)
                     .until(() -> Workload.ask(
                                     connection,
                                     "SELECT misses > 0 AND read_ahead > 1000 AND resident_bytes > 20e6"
@@ -177,30 +177,25 @@ class SoftStartTest {
                 timeline.meters.get("spg99.read.through.resident.bytes").gauge().value());
         String hot = "timelines/" + timeline.base.timeline() + "/hot/";
         Awaitility.await("what was hot is remembered")
-                .atMost(TestTimelines.PATIENCE)
                 .until(() -> !timelines.objects.list(hot).isEmpty());
 
         timeline.start();
         Path again = timeline.pgdata().resolve(file);
-        Awaitility.await("what was hot is fetched")
-                .atMost(TestTimelines.PATIENCE)
-                .until(() -> Files.exists(again) && diskUse(again) > 20 << 20);
+        Awaitility.await("what was hot is fetched").until(() -> Files.exists(again) && diskUse(again) > 20 << 20);
         timeline.kill();
     }
 
     /** As when many start at once. One may be made in between: then once more. */
     private static void startWithoutSpareImage(TestTimelines.Timeline timeline) {
-        Awaitility.await("a start in a thin directory")
-                .atMost(TestTimelines.PATIENCE.multipliedBy(2))
-                .until(() -> {
-                    timelines.removeSpareImages();
-                    timeline.start();
-                    boolean thin = Files.exists(timeline.pgdata().resolve("spg99_thin"));
-                    if (!thin) {
-                        timeline.stop();
-                    }
-                    return thin;
-                });
+        Awaitility.await("a start in a thin directory").until(() -> {
+            timelines.removeSpareImages();
+            timeline.start();
+            boolean thin = Files.exists(timeline.pgdata().resolve("spg99_thin"));
+            if (!thin) {
+                timeline.stop();
+            }
+            return thin;
+        });
     }
 
     @Test
@@ -308,7 +303,7 @@ class SoftStartTest {
             Workload.run(writer, "INSERT INTO small SELECT generate_series(1, 1000)");
             assertFalse(waiting.isDone(), "a read waits for its blocks");
             store.away = false;
-            assertEquals("30000", waiting.get(30, TimeUnit.SECONDS));
+            assertEquals("30000", waiting.get(HANG_SECONDS, TimeUnit.SECONDS));
 
             store.away = true;
             SQLException failed = assertThrows(SQLException.class, () -> Workload.ask(reader, ROWS));
@@ -360,7 +355,6 @@ class SoftStartTest {
         timeline.start();
         String holds = "timelines/" + timeline.base.timeline() + "/held/";
         Awaitility.await("it says what it reads")
-                .atMost(TestTimelines.PATIENCE)
                 .until(() -> timelines.objects.list(holds).size() == 1);
         try (Connection connection = timeline.connect()) {
             Workload.run(
@@ -370,7 +364,6 @@ class SoftStartTest {
             // A snapshot of what the generation has written so far, as if it had been made long ago.
             RedoWorker worker = timelines.redoWorker(timelines.objects);
             Awaitility.await("a snapshot with the checkpoint")
-                    .atMost(TestTimelines.PATIENCE)
                     .until(
                             () -> worker.advance(timeline.running(timeline.quorumPosition()))
                                     .newest()
@@ -382,7 +375,6 @@ class SoftStartTest {
         }
         timeline.stop();
         Awaitility.await("it says so no more")
-                .atMost(TestTimelines.PATIENCE)
                 .until(() -> timelines.objects.list(holds).isEmpty());
         collectWithoutHistory(timeline);
         assertFalse(store(timelines, timeline).has(first));
@@ -467,7 +459,6 @@ class SoftStartTest {
         try (Connection connection = timeline.connect()) {
             // With another one away it takes the one that was lost to commit.
             Awaitility.await(lost + " follows")
-                    .atMost(TestTimelines.PATIENCE)
                     .until(() -> Workload.ask(
                                     connection,
                                     "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND flush_lsn >= '"
@@ -516,7 +507,6 @@ class SoftStartTest {
     private static void awaitTrimmed(TestTimelines.Timeline timeline, SafekeeperId id, Lsn horizon) {
         Path directory = timelines.safekeepers.directory(id);
         Awaitility.await(id + " begins at " + horizon)
-                .atMost(TestTimelines.PATIENCE)
                 // Files go while the directory is read.
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .until(() -> {

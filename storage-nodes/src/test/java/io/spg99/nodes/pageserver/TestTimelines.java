@@ -48,7 +48,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,7 +66,6 @@ import org.postgresql.Driver;
 /** The storage chain with real computes: three Safekeepers, base images, object storage; no Database actors. */
 final class TestTimelines implements AutoCloseable {
 
-    static final Duration PATIENCE = Duration.ofSeconds(30);
     static final String DATABASE = "app";
     private static final String ROLE = "tnt_test";
 
@@ -306,7 +304,6 @@ final class TestTimelines implements AutoCloseable {
             Workload.run(connection, "CHECKPOINT");
             Lsn end = Lsn.parse(Workload.ask(connection, "SELECT pg_current_wal_flush_lsn()"));
             Manifest made = Awaitility.await("a snapshot with the checkpoint")
-                    .atMost(PATIENCE.multipliedBy(4))
                     .until(
                             () -> worker.advance(running(Lsn.max(end, quorumPosition())))
                                     .newest()
@@ -389,7 +386,7 @@ final class TestTimelines implements AutoCloseable {
                             owner.getRef()));
             actor.tell(new GenerationCommand.Recover(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources())));
-            GenerationEvent first = owner.receiveMessage(PATIENCE);
+            GenerationEvent first = owner.receiveMessage();
             if (!(first instanceof GenerationEvent.Accepting accepting)) {
                 throw new AssertionError("expected Accepting: actual=" + first);
             }
@@ -398,8 +395,8 @@ final class TestTimelines implements AutoCloseable {
                     quorum,
                     QuorumReply.Following.class,
                     asker -> new QuorumCommand.Follow(generation, writer, asker, events.getRef()));
-            configured = owner.expectMessageClass(GenerationEvent.Configured.class, PATIENCE)
-                    .version();
+            configured =
+                    owner.expectMessageClass(GenerationEvent.Configured.class).version();
         }
 
         void stop() {
@@ -447,12 +444,12 @@ final class TestTimelines implements AutoCloseable {
 
     /** Its end, whatever it reported of its load, logins and log before. */
     private static GenerationEvent.Ended ended(TestProbe<GenerationEvent> owner) {
-        GenerationEvent event = owner.receiveMessage(PATIENCE);
+        GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {
-            event = owner.receiveMessage(PATIENCE);
+            event = owner.receiveMessage();
         }
         return assertInstanceOf(GenerationEvent.Ended.class, event);
     }

@@ -21,7 +21,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -39,8 +38,6 @@ import org.awaitility.Awaitility;
 
 /** Three Safekeepers in one ActorSystem, each with its own directory; they can be stopped and started again. */
 public final class TestSafekeepers implements AutoCloseable {
-
-    static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** Timelines are closed as soon as they can be, so that every test also opens them again. */
     private final ActorTestKit kit =
@@ -95,7 +92,6 @@ public final class TestSafekeepers implements AutoCloseable {
     /** While another one is still to be filled, an empty one would wait for what may be on the disk that it replaces. */
     void awaitAllWhole() {
         Awaitility.await("all have everything")
-                .atMost(PATIENCE)
                 .until(() -> SafekeeperId.ALL.stream()
                         .map(each -> reports.get(each.seat()))
                         .allMatch(report -> report != null && report.whole()));
@@ -131,15 +127,12 @@ public final class TestSafekeepers implements AutoCloseable {
     }
 
     private void awaitListed(SafekeeperId id) {
-        Awaitility.await(id + " is listed")
-                .atMost(PATIENCE)
-                .until(() -> directory.reachable().containsKey(id));
+        Awaitility.await(id + " is listed").until(() -> directory.reachable().containsKey(id));
     }
 
     public void stop(SafekeeperId id) {
-        kit.stop(running.remove(id), PATIENCE);
+        kit.stop(running.remove(id));
         Awaitility.await(id + " is no longer listed")
-                .atMost(PATIENCE)
                 .until(() -> !directory.reachable().containsKey(id));
     }
 
@@ -154,20 +147,20 @@ public final class TestSafekeepers implements AutoCloseable {
             java.util.function.Function<ActorRef<QuorumReply>, QuorumCommand> command) {
         TestProbe<QuorumReply> probe = kit.createTestProbe(QuorumReply.class);
         quorum.tell(command.apply(probe.getRef()));
-        return probe.expectMessageClass(reply, PATIENCE);
+        return probe.expectMessageClass(reply);
     }
 
     public SafekeeperReply.Position position(SafekeeperId id, TimelineId timeline) {
         TestProbe<SafekeeperReply> probe = kit.createTestProbe(SafekeeperReply.class);
         ref(id).tell(new SafekeeperCommand.GetPosition(timeline, probe.getRef()));
-        return probe.expectMessageClass(SafekeeperReply.Position.class, PATIENCE);
+        return probe.expectMessageClass(SafekeeperReply.Position.class);
     }
 
     /** A promise that is far too low is refused by who has a vote. */
     boolean votes(SafekeeperId id, TimelineId timeline) {
         TestProbe<SafekeeperReply> probe = kit.createTestProbe(SafekeeperReply.class);
         ref(id).tell(new SafekeeperCommand.Promise(timeline, 1, 0, false, probe.getRef()));
-        return probe.receiveMessage(PATIENCE) instanceof SafekeeperReply.Refused;
+        return probe.receiveMessage() instanceof SafekeeperReply.Refused;
     }
 
     boolean hasActor(SafekeeperId id, TimelineId timeline) {
@@ -175,10 +168,7 @@ public final class TestSafekeepers implements AutoCloseable {
         Adapter.toClassic(kit.system())
                 .actorSelection(ref(id).path().child("timeline-" + timeline + "*"))
                 .tell(new Identify(1), Adapter.toClassic(identities.getRef()));
-        return identities
-                .expectMessageClass(ActorIdentity.class, PATIENCE)
-                .getActorRef()
-                .isPresent();
+        return identities.expectMessageClass(ActorIdentity.class).getActorRef().isPresent();
     }
 
     public WalSource source(SafekeeperId id) {

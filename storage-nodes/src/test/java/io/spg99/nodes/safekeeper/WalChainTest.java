@@ -1,5 +1,7 @@
 package io.spg99.nodes.safekeeper;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -134,8 +136,9 @@ class WalChainTest {
     }
 
     private void awaitCaughtUp(SafekeeperId id, Lsn lsn) {
+        // Own limit: after a minute, a Safekeeper would replace a stream that has stalled.
         Awaitility.await(id + " has " + lsn)
-                .atMost(TestSafekeepers.PATIENCE)
+                .atMost(Duration.ofSeconds(55))
                 .untilAsserted(() -> assertFalse(
                         safekeepers.position(id, base.timeline()).flushed().isBefore(lsn)));
     }
@@ -304,7 +307,6 @@ class WalChainTest {
             load.commit();
         }
         Awaitility.await("WAL that two Safekeepers have is removed")
-                .atMost(TestSafekeepers.PATIENCE)
                 .pollInterval(Duration.ofMillis(200))
                 .untilAsserted(() -> {
                     execute(writer, "CHECKPOINT");
@@ -343,8 +345,7 @@ class WalChainTest {
             for (SafekeeperId id : SafekeeperId.ALL) {
                 safekeepers.start(id);
             }
-            QuorumEvent.Unfollowable event =
-                    quorumEvents.expectMessageClass(QuorumEvent.Unfollowable.class, TestSafekeepers.PATIENCE);
+            QuorumEvent.Unfollowable event = quorumEvents.expectMessageClass(QuorumEvent.Unfollowable.class);
             assertEquals(2, event.generation());
         }
         // What was acknowledged is there in the next generation.
@@ -364,7 +365,7 @@ class WalChainTest {
         assertThrows(TimeoutException.class, () -> commit.get(700, TimeUnit.MILLISECONDS));
         safekeepers.start(SK2);
 
-        commit.get(30, TimeUnit.SECONDS);
+        commit.get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -412,7 +413,6 @@ class WalChainTest {
         quorum.tell(new QuorumCommand.Release(2));
 
         Awaitility.await()
-                .atMost(TestSafekeepers.PATIENCE)
                 .until(() -> SafekeeperId.ALL.stream().noneMatch(id -> safekeepers.hasActor(id, base.timeline())));
 
         // Nobody tells the quorum position again, and a client reads only up to it.
@@ -457,10 +457,9 @@ class WalChainTest {
         long token = 7;
         SafekeeperCommand promise = new SafekeeperCommand.Promise(base.timeline(), 4, token, false, owner.getRef());
         safekeepers.ref(SK1).tell(promise);
-        SafekeeperReply.Promised ahead =
-                owner.expectMessageClass(SafekeeperReply.Promised.class, TestSafekeepers.PATIENCE);
+        SafekeeperReply.Promised ahead = owner.expectMessageClass(SafekeeperReply.Promised.class);
         safekeepers.ref(SK3).tell(promise);
-        owner.expectMessageClass(SafekeeperReply.Promised.class, TestSafekeepers.PATIENCE);
+        owner.expectMessageClass(SafekeeperReply.Promised.class);
         awaitCut(SK3, 2, ahead.flushed());
 
         safekeepers
@@ -476,7 +475,7 @@ class WalChainTest {
                         true,
                         owner.getRef()));
 
-        owner.expectMessageClass(SafekeeperReply.Established.class, TestSafekeepers.PATIENCE);
+        owner.expectMessageClass(SafekeeperReply.Established.class);
         awaitCut(SK3, 3, ahead.flushed());
     }
 
@@ -487,7 +486,7 @@ class WalChainTest {
                 .directory(id)
                 .resolve("timelines/" + base.timeline())
                 .resolve(WalSegmentName.of(generation, within.segment(size), size));
-        Awaitility.await(file + " is cut").atMost(TestSafekeepers.PATIENCE).until(() -> Files.size(file) < size);
+        Awaitility.await(file + " is cut").until(() -> Files.size(file) < size);
     }
 
     @Test
@@ -547,19 +546,15 @@ class WalChainTest {
         Files.move(former, safekeepers.directory(SK1));
         safekeepers.spawn(SK1);
         TestProbe<SafekeeperReply> probe = safekeepers.kit().createTestProbe(SafekeeperReply.class);
-        Awaitility.await("the former store knows that it was replaced")
-                .atMost(TestSafekeepers.PATIENCE)
-                .untilAsserted(() -> {
-                    safekeepers.ref(SK1).tell(new SafekeeperCommand.GetPosition(base.timeline(), probe.getRef()));
-                    probe.expectNoMessage(Duration.ofMillis(200));
-                });
+        Awaitility.await("the former store knows that it was replaced").untilAsserted(() -> {
+            safekeepers.ref(SK1).tell(new SafekeeperCommand.GetPosition(base.timeline(), probe.getRef()));
+            probe.expectNoMessage(Duration.ofMillis(200));
+        });
         execute(writer, "INSERT INTO kept VALUES (2)");
     }
 
     private void awaitVote(SafekeeperId id) {
-        Awaitility.await(id + " has a vote")
-                .atMost(Duration.ofSeconds(30))
-                .until(() -> safekeepers.votes(id, base.timeline()));
+        Awaitility.await(id + " has a vote").until(() -> safekeepers.votes(id, base.timeline()));
     }
 
     @Test
@@ -575,7 +570,7 @@ class WalChainTest {
                                 foreign, base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal()),
                         replies.ref())));
 
-        for (SafekeeperReply reply : replies.receiveSeveralMessages(3, TestSafekeepers.PATIENCE)) {
+        for (SafekeeperReply reply : replies.receiveSeveralMessages(3)) {
             assertEquals(
                     "is in group 1, but the timeline belongs to group 2",
                     assertInstanceOf(SafekeeperReply.Failed.class, reply).reason());
@@ -592,16 +587,14 @@ class WalChainTest {
                 WriterNames.SAFEKEEPER_ROLE,
                 "sk9",
                 safekeeperIdentity,
-                TestSafekeepers.PATIENCE,
-                TestSafekeepers.PATIENCE);
+                HANG,
+                HANG);
         try (ReplicationConnection second = PgReplicationConnection.open(target)) {
             try (ReplicationConnection first = PgReplicationConnection.open(target)) {
                 first.claim("sk9");
                 assertThrows(ReplicationException.class, () -> second.claim("sk9"));
             }
-            Awaitility.await("the first one's end is noticed")
-                    .atMost(TestSafekeepers.PATIENCE)
-                    .untilAsserted(() -> second.claim("sk9"));
+            Awaitility.await("the first one's end is noticed").untilAsserted(() -> second.claim("sk9"));
         }
     }
 
@@ -655,7 +648,6 @@ class WalChainTest {
 
     private void awaitReceived(Path target, String segment) {
         Awaitility.await("pg_receivewal has all of " + segment)
-                .atMost(TestSafekeepers.PATIENCE)
                 .untilAsserted(() -> assertTrue(Files.exists(target.resolve(segment)), () -> {
                     try {
                         return Files.readString(directory.resolve("pg_receivewal.log"));
@@ -679,7 +671,7 @@ class WalChainTest {
         for (SafekeeperId id : SafekeeperId.ALL) {
             TestProbe<SafekeeperReply> probe = safekeepers.kit().createTestProbe(SafekeeperReply.class);
             safekeepers.ref(id).tell(new SafekeeperCommand.Promise(base.timeline(), 2, 1, false, probe.getRef()));
-            probe.expectMessageClass(SafekeeperReply.UnknownTimeline.class, TestSafekeepers.PATIENCE);
+            probe.expectMessageClass(SafekeeperReply.UnknownTimeline.class);
             try (var files = Files.list(safekeepers.directory(id).resolve("timelines"))) {
                 assertEquals(0, files.count());
             }
@@ -701,12 +693,10 @@ class WalChainTest {
 
         TestProbe<SafekeeperReply> probe = safekeepers.kit().createTestProbe(SafekeeperReply.class);
         safekeepers.ref(SK1).tell(new SafekeeperCommand.Promise(base.timeline(), 2, 1, false, probe.getRef()));
-        SafekeeperReply.Failed failed =
-                probe.expectMessageClass(SafekeeperReply.Failed.class, TestSafekeepers.PATIENCE);
+        SafekeeperReply.Failed failed = probe.expectMessageClass(SafekeeperReply.Failed.class);
 
         assertTrue(failed.reason().contains("control file damaged"), failed.reason());
         Awaitility.await("its node is told of the failure")
-                .atMost(TestSafekeepers.PATIENCE)
                 .until(() -> safekeepers.failedDisks().contains(SK1));
         assertEquals(2, prepare(quorum, 2).sources().size());
     }

@@ -1,5 +1,7 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.spg99.storage.postgres.OsUser;
 import java.io.File;
 import java.io.FileInputStream;
@@ -47,8 +49,7 @@ final class AgentMain {
 
     public static void main(String[] arguments) throws Exception {
         Path shared = Path.of(arguments[1]);
-        ReadThroughSettings settings =
-                new ReadThroughSettings(Duration.ofSeconds(9), Duration.ofSeconds(9), Duration.ofMillis(20), 1L << 30);
+        ReadThroughSettings settings = new ReadThroughSettings(HANG, HANG, Duration.ofMillis(20), 1L << 30);
         ReadThrough agent = ReadThrough.open(
                 Path.of(arguments[0]), shared, new OsUser("self", 0, 0, false), new PatternSource(), settings);
         warmUp(agent, shared);

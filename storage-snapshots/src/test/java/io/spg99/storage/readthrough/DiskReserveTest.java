@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -10,7 +11,6 @@ import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ class DiskReserveTest {
                     List.of("unshare", "--mount", "mount", "-t", "tmpfs", "tmpfs", "/mnt"),
                     Map.of("PATH", "/usr/bin:/bin"),
                     "",
-                    Duration.ofSeconds(10));
+                    HANG);
             return true;
         } catch (IOException e) {
             return false;

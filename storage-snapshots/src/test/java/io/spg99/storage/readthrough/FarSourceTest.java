@@ -1,5 +1,7 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -40,7 +42,6 @@ class FarSourceTest {
     private static final int GROUP = 8;
     private static final RelationFile TABLE = ReadThroughTest.TABLE;
     private static final RelationFile OTHER = new RelationFile(5, 16385, RelationFile.Fork.MAIN, 0);
-    private static final Duration HANG = Duration.ofSeconds(60);
 
     /** Every byte of it is 1, and its blocks are compressed in groups of eight. */
     private static final class FarSource implements BlockSource {
@@ -103,7 +104,8 @@ class FarSourceTest {
     }
 
     private void open(Duration readLimit, long cacheLimit) throws IOException {
-        ReadThroughSettings settings = new ReadThroughSettings(readLimit, HANG, Duration.ofMillis(20), cacheLimit);
+        ReadThroughSettings settings =
+                new ReadThroughSettings(readLimit, HANG.multipliedBy(2), Duration.ofMillis(20), cacheLimit);
         shared = Files.createTempDirectory(root, "shared");
         OsUser self = new OsUser("self", 0, 0, false);
         agent = ReadThrough.create(
@@ -134,7 +136,7 @@ class FarSourceTest {
     private void fetch(RelationFile file, int first, int count) throws Exception {
         agent.fetch(List.of(new BlockRange(file, first, count)))
                 .toCompletableFuture()
-                .get(HANG.toSeconds(), TimeUnit.SECONDS);
+                .get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Makes enough requests for the agent to find the source far. */
@@ -144,7 +146,7 @@ class FarSourceTest {
     }
 
     private void awaitHeld(int least) {
-        await("requests in flight").atMost(HANG).until(() -> source.held.get() >= least);
+        await("requests in flight").until(() -> source.held.get() >= least);
     }
 
     @ParameterizedTest
@@ -201,7 +203,7 @@ class FarSourceTest {
         awaitHeld(BlockFetcher.FAR_FETCH_REQUESTS);
         assertEquals(BlockFetcher.FAR_FETCH_REQUESTS, source.held.get());
         source.release.complete(null);
-        done.toCompletableFuture().get(HANG.toSeconds(), TimeUnit.SECONDS);
+        done.toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -215,7 +217,7 @@ class FarSourceTest {
         source.failNext.set(true);
         source.release.completeOnTimeout(null, 1100, TimeUnit.MILLISECONDS);
 
-        done.toCompletableFuture().get(HANG.toSeconds(), TimeUnit.SECONDS);
+        done.toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         assertFalse(source.failNext.get());
         assertEquals(512, agent.figures().residentBlocks());
     }
@@ -226,12 +228,10 @@ class FarSourceTest {
         open(HANG, 64L * BLOCK);
         FileCalls process = process();
         assertEquals("0", process.call("prefetch " + table + " 0 " + 16 * BLOCK));
-        await("they have come").atMost(HANG).until(() -> agent.figures().residentBlocks() == 16);
+        await("they have come").until(() -> agent.figures().residentBlocks() == 16);
 
         fetch(OTHER, 0, 256);
-        await("the cache is within its limit")
-                .atMost(HANG)
-                .until(() -> agent.figures().residentBlocks() <= 64);
+        await("the cache is within its limit").until(() -> agent.figures().residentBlocks() <= 64);
 
         read(process, 0, 16);
         assertEquals(0, agent.figures().misses());

@@ -1,12 +1,13 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.spg99.storage.postgres.Programs;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +41,7 @@ final class FileCalls implements AutoCloseable {
                         Path.of("src/test/c/file_calls.c").toAbsolutePath().toString()),
                 Map.of("PATH", "/usr/bin:/bin"),
                 "",
-                Duration.ofSeconds(30));
+                HANG);
         return program;
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.storage.readthrough;
 
 import static io.spg99.storage.readthrough.PresenceMap.SEGMENT_BLOCKS;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -48,8 +49,7 @@ class LargePresenceMapTest {
 
     @Test
     void givenATerabyte_whenItsMapIsCreated_thenLessThanAMegabyteIsWritten() throws IOException {
-        String sectors = Programs.run(
-                List.of("/usr/bin/stat", "-c", "%b", path.toString()), Map.of(), "", Duration.ofSeconds(60));
+        String sectors = Programs.run(List.of("/usr/bin/stat", "-c", "%b", path.toString()), Map.of(), "", HANG);
 
         assertTrue(Long.parseLong(sectors.strip()) * 512 < 1 << 20, "sectors=" + sectors);
     }

@@ -1,5 +1,7 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -81,8 +83,11 @@ class ReadThroughTest {
         var installed = ReadThroughLibrary.install(root.resolve("lib"));
         Assumptions.assumeTrue(installed.isPresent(), "the library was not built");
         library = installed.orElseThrow();
-        open(new ReadThroughSettings(
-                Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofMillis(20), Long.MAX_VALUE));
+        open(HANG.multipliedBy(2));
+    }
+
+    private void open(Duration readLimit) throws IOException {
+        open(new ReadThroughSettings(readLimit, readLimit, Duration.ofMillis(20), Long.MAX_VALUE));
     }
 
     private void open(ReadThroughSettings settings) throws IOException {
@@ -209,7 +214,7 @@ class ReadThroughTest {
         Files.createFile(pgdata.resolve(TABLE.path()));
         map.changePlace(file, PresenceMap.CREATING, PresenceMap.HERE);
 
-        fetched.get(30, TimeUnit.SECONDS);
+        fetched.get(HANG_SECONDS, TimeUnit.SECONDS);
         assertEquals(List.of(new BlockRange(TABLE, 0, 1)), source.requests);
     }
 
@@ -426,7 +431,7 @@ class ReadThroughTest {
             await("the agent has seen both").until(() -> source.requests.size() == 5);
             reader.begin("read " + fd + " " + 90 * BLOCK + " " + BLOCK);
             source.release();
-            done.get(30, TimeUnit.SECONDS);
+            done.get(HANG_SECONDS, TimeUnit.SECONDS);
             reader.end();
             assertEquals(content(7, 1), process.call("read " + fd + " " + 7 * BLOCK + " " + BLOCK));
             assertEquals(content(98, 2), process.call("read " + fd + " " + 98 * BLOCK + " " + 2 * BLOCK));
@@ -458,7 +463,7 @@ class ReadThroughTest {
             source.failOnly(ASKED);
             source.release();
             assertEquals(content(30, 1), process.end());
-            assertThrows(ExecutionException.class, () -> done.get(30, TimeUnit.SECONDS));
+            assertThrows(ExecutionException.class, () -> done.get(HANG_SECONDS, TimeUnit.SECONDS));
         }
         assertEquals(0, agent.figures().failedReads());
     }
@@ -494,6 +499,10 @@ class ReadThroughTest {
 
     @Test
     void givenSourceFails_whenItRecoversInTime_thenTheReadOnlyTookLonger() throws Exception {
+        // The test waits for the read limit, which the library takes from the shared directory.
+        agent.close();
+        FileTree.delete(shared);
+        open(Duration.ofSeconds(5));
         source.failWith(new IOException("away"));
         try (FileCalls process = process()) {
             String fd = process.call("open base/5/16384");
@@ -813,7 +822,7 @@ class ReadThroughTest {
                                 pgdata.resolve(file.path()).toString()),
                         Map.of(),
                         "",
-                        Duration.ofSeconds(5))
+                        HANG)
                 .strip());
     }
 
@@ -947,7 +956,7 @@ class ReadThroughTest {
 
     @Test
     void givenNoLibrary_whenHydrated_thenEverythingIsThere() throws Exception {
-        agent.hydrate().toCompletableFuture().get(30, TimeUnit.SECONDS);
+        agent.hydrate().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         assertEquals(122, agent.figures().residentBlocks());
         byte[] table = Files.readAllBytes(pgdata.resolve(TABLE.path()));
         for (int i = 0; i < table.length; i++) {
@@ -960,7 +969,7 @@ class ReadThroughTest {
         source.failWith(new UnreadableBlocksException("damaged", new IOException("checksum")));
         assertThrows(
                 ExecutionException.class,
-                () -> agent.hydrate().toCompletableFuture().get(30, TimeUnit.SECONDS));
+                () -> agent.hydrate().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.socket.UnixSocketFactory;
@@ -16,7 +18,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,8 +138,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Bytes that a directory takes on disk. */
     static long diskUse(Path directory) throws IOException {
-        String words = Programs.run(
-                List.of("/usr/bin/du", "-s", "-B1", directory.toString()), Map.of(), "", Duration.ofSeconds(30));
+        String words = Programs.run(List.of("/usr/bin/du", "-s", "-B1", directory.toString()), Map.of(), "", HANG);
         return Long.parseLong(words.split("\\s", 2)[0]);
     }
 

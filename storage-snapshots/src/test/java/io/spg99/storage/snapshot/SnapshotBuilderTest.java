@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -522,7 +523,7 @@ class SnapshotBuilderTest {
     }
 
     private static byte[] read(SnapshotBlocks source, List<BlockRange> ranges) throws Exception {
-        ByteBuffer blocks = source.read(ranges).toCompletableFuture().get(30, TimeUnit.SECONDS);
+        ByteBuffer blocks = source.read(ranges).toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
         byte[] bytes = new byte[blocks.remaining()];
         blocks.get(bytes);
         return bytes;

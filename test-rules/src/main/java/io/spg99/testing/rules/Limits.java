@@ -14,5 +14,7 @@ public final class Limits {
 
     public static final int HANG_SECONDS = Math.toIntExact(HANG.toSeconds());
 
+    public static final int HANG_MILLIS = Math.toIntExact(HANG.toMillis());
+
     private Limits() {}
 }

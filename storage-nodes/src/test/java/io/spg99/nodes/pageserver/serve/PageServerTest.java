@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.serve;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -51,9 +52,6 @@ class PageServerTest {
     private static final TimelineId ONE = TestBucket.timeline(1);
     private static final TimelineId OTHER = TestBucket.timeline(2);
 
-    /** Only a hang reaches it. */
-    private static final Duration LONG = Duration.ofMinutes(2);
-
     private static final Duration BRIEF = Duration.ofMillis(20);
 
     private final TestThreads threads = new TestThreads();
@@ -95,7 +93,7 @@ class PageServerTest {
     }
 
     private PageClient patientClient(TlsIdentity identity) {
-        return client(server.port(), identity, new PageClient.Limits(LONG, LONG, LONG, Duration.ZERO));
+        return client(server.port(), identity, new PageClient.Limits(HANG, HANG, HANG, Duration.ZERO));
     }
 
     /** A compute's view, with a bucket of its own so that it can read while the Pageserver's is held. */
@@ -170,12 +168,12 @@ class PageServerTest {
         PageServer other = PageServer.start(HOST, 0, ca.issue(TlsIdentity.COMPUTE), service);
         open.add(other);
 
-        assertThrows(SSLPeerUnverifiedException.class, () -> PageConnection.connect(HOST, other.port(), member, LONG));
+        assertThrows(SSLPeerUnverifiedException.class, () -> PageConnection.connect(HOST, other.port(), member, HANG));
     }
 
     @Test
     void givenAnOversizedRequest_whenItArrives_thenItIsRefusedWithTheLimitAndOthersAreServed() throws IOException {
-        try (PageConnection connection = PageConnection.connect(HOST, server.port(), member, LONG)) {
+        try (PageConnection connection = PageConnection.connect(HOST, server.port(), member, HANG)) {
             PageProtocol.write(
                     connection.out(),
                     new PageRequest.Blocks(ONE, List.of(new ObjectRange(range.key(), 0, Integer.MAX_VALUE))));
@@ -225,7 +223,7 @@ class PageServerTest {
             throws IOException {
         CompletableFuture<Void> held = bucket.hold(ONE);
         ObjectStore objects =
-                compute(client(server.port(), member, new PageClient.Limits(LONG, BRIEF, LONG, BRIEF)), ONE);
+                compute(client(server.port(), member, new PageClient.Limits(HANG, BRIEF, HANG, BRIEF)), ONE);
 
         assertReads(objects, range);
         assertReads(objects, range);
@@ -243,7 +241,7 @@ class PageServerTest {
         try (ServerSocket frozen = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             port = frozen.getLocalPort();
             objects = compute(
-                    client(port, member, new PageClient.Limits(Duration.ofMillis(200), LONG, LONG, BRIEF)), ONE);
+                    client(port, member, new PageClient.Limits(Duration.ofMillis(200), HANG, HANG, BRIEF)), ONE);
             assertReads(objects, range);
             assertReads(objects, range);
         }

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -637,8 +637,7 @@ class TimelineLogTest {
     }
 
     static long kilobytes(Path directory) throws IOException {
-        String answer =
-                Programs.run(List.of("/usr/bin/du", "-sk", directory.toString()), Map.of(), "", Duration.ofSeconds(10));
+        String answer = Programs.run(List.of("/usr/bin/du", "-sk", directory.toString()), Map.of(), "", HANG);
         return Long.parseLong(answer.substring(0, answer.indexOf('\t')));
     }
 

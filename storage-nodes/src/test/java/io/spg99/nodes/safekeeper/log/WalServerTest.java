@@ -1,5 +1,7 @@
 package io.spg99.nodes.safekeeper.log;
 
+import static io.spg99.testing.rules.Limits.HANG_MILLIS;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -288,7 +290,7 @@ class WalServerTest {
         assertThrows(TimeoutException.class, () -> rest.get(400, TimeUnit.MILLISECONDS));
         served.quorum(wal.end());
 
-        assertArrayEquals(expected(middle, wal.end()), rest.get(30, TimeUnit.SECONDS));
+        assertArrayEquals(expected(middle, wal.end()), rest.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
@@ -308,7 +310,7 @@ class WalServerTest {
         assertThrows(TimeoutException.class, () -> rest.get(400, TimeUnit.MILLISECONDS));
         served.quorum(wal.end());
 
-        assertArrayEquals(expected(middle, wal.end()), rest.get(30, TimeUnit.SECONDS));
+        assertArrayEquals(expected(middle, wal.end()), rest.get(HANG_SECONDS, TimeUnit.SECONDS));
     }
 
     @Test
@@ -354,7 +356,7 @@ class WalServerTest {
 
     private void assertEnds(byte[] bytes) throws IOException {
         try (Socket socket = new Socket(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), server.port())) {
-            socket.setSoTimeout(30_000);
+            socket.setSoTimeout(HANG_MILLIS);
             try {
                 new DataOutputStream(socket.getOutputStream()).write(bytes);
                 while (socket.getInputStream().read() >= 0) {

@@ -14,14 +14,11 @@ import io.spg99.cluster.health.NodeReport;
 import io.spg99.cluster.health.NodeReport.Storage;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.Health.Kind;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,35 +28,21 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Health reports and their answers on the way between two members. */
 class HealthReportsTest {
 
-    private static final String HOST = "127.0.0.1";
     private static final List<CertificateFigures> CERTIFICATES =
             List.of(new CertificateFigures("ca", Instant.parse("2036-01-01T00:00:00Z")));
 
-    private final List<ActorSystem<?>> systems = new ArrayList<>();
-
-    @AfterEach
-    void stop() {
-        systems.forEach(ActorSystem::terminate);
-        systems.forEach(
-                system -> system.getWhenTerminated().toCompletableFuture().join());
-    }
-
-    private ActorSystem<Void> start(Role role, List<String> seeds) {
-        MemberSettings settings = new MemberSettings(Set.of(role), HOST, 0, seeds, ConfigFactory.parseString("""
+    @RegisterExtension
+    final TestMembers cluster = new TestMembers(ConfigFactory.parseString("""
                 pekko.cluster.failure-detector.acceptable-heartbeat-pause = 5m
                 pekko.coordinated-shutdown.run-by-actor-system-terminate = off
                 pekko.coordinated-shutdown.terminate-actor-system = off
                 """));
-        ActorSystem<Void> system = Membership.begin(settings, Behaviors.empty(), Map.of());
-        systems.add(system);
-        return system;
-    }
 
     private static HealthReporter.Examined examined(int member, Storage storage, Fault... faults) {
         return new HealthReporter.Examined(new NodeReport(
@@ -75,13 +58,9 @@ class HealthReportsTest {
                 List.of(faults)));
     }
 
-    private static void await(String what, Callable<Boolean> condition) {
-        Awaitility.await(what).atMost(Duration.ofMinutes(2)).until(condition);
-    }
-
     @Test
     void givenANodeThatIsStarting_thenItMissesItsSafekeepersOnlyOnceItHasStarted() {
-        ActorSystem<Void> control = start(Role.CONTROL, List.of());
+        ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
         ClusterHealth health = new ClusterHealth(new SimpleMeterRegistry());
         health.onStarting(Instant.EPOCH);
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
@@ -96,18 +75,17 @@ class HealthReportsTest {
                 "collector",
                 Props.empty());
 
-        await("two diagnoses, further apart than the grace", () -> rounds.get() >= 3);
+        Awaitility.await("two diagnoses, further apart than the grace").until(() -> rounds.get() >= 3);
         assertEquals(List.of(), health.problems());
 
         health.onStarted();
-        await("the problems", () -> !health.problems().isEmpty());
+        Awaitility.await("the problems").until(() -> !health.problems().isEmpty());
     }
 
     @Test
     void givenANodeThatAloneCannotUseTheBucket_thenItIsToldSoAndItsProblemLastsWhileItIsAMember() {
-        ActorSystem<Void> control = start(Role.CONTROL, List.of());
-        ActorSystem<Void> compute = start(
-                Role.COMPUTE, List.of(HOST + ":" + control.address().getPort().orElseThrow()));
+        ActorSystem<Void> control = cluster.join(Role.CONTROL, Behaviors.empty());
+        ActorSystem<Void> compute = cluster.join(Role.COMPUTE, Behaviors.empty());
         MeterRegistry meters = new SimpleMeterRegistry();
         ClusterHealth health = new ClusterHealth(meters);
         AtomicReference<Set<Long>> members = new AtomicReference<>(Set.of(1L, 2L));
@@ -123,7 +101,7 @@ class HealthReportsTest {
         ActorRef<HealthReporter.Message> reporter =
                 compute.systemActorOf(HealthReporter.create(() -> told.set(true)), "reporter", Props.empty());
 
-        await("the problem and the answer", () -> {
+        Awaitility.await("the problem and the answer").until(() -> {
             reporter.tell(examined(2, Storage.UNREADABLE, new Fault(Kind.OBJECT_STORAGE, "db2", "", "fails", "fix")));
             return told.get() && !health.problems().isEmpty();
         });
@@ -136,7 +114,7 @@ class HealthReportsTest {
                         .value());
 
         members.set(Set.of(1L));
-        await("the end of the problem", () -> health.problems().isEmpty());
+        Awaitility.await("the end of the problem").until(() -> health.problems().isEmpty());
         assertEquals(List.of(), List.copyOf(meters.find("spg99.health.problems").gauges()));
     }
 }

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -65,6 +66,12 @@ class GenerationHostTest implements GenerationHost.Listener {
         return remote;
     }
 
+    private void timePasses(Duration step) {
+        IdleActors.moveTime(
+                KIT.system().executionContext(),
+                () -> ManualTime.get(KIT.system()).timePasses(step));
+    }
+
     private void awaitHosted(HostedRun... runs) {
         await().untilAsserted(() -> assertEquals(Set.of(runs), hosted.get()));
     }
@@ -79,7 +86,7 @@ class GenerationHostTest implements GenerationHost.Listener {
         ActorRef<GenerationCommand> adopted = KIT.spawn(RemoteGeneration.adopt("db1", 5, host, next.getRef()));
         adopted.tell(new GenerationCommand.TakeOver(GenerationMessagesTest.RECOVERY));
         next.expectMessageClass(GenerationEvent.Configured.class);
-        ManualTime.get(KIT.system()).timePasses(Duration.ofMinutes(1));
+        timePasses(Duration.ofMinutes(1));
         awaitHosted(new HostedRun("db1", 5, false));
 
         KIT.stop(adopted);
@@ -91,16 +98,13 @@ class GenerationHostTest implements GenerationHost.Listener {
     void givenACandidate_whenNoActorAdoptsIt_thenItEndsAndALateAdoptionFails() {
         KIT.stop(begin(OptionalInt.of(4)));
         orphaned.expectMessage("db1");
-        ManualTime.get(KIT.system()).timePasses(Duration.ofSeconds(15));
+        timePasses(Duration.ofSeconds(15));
         awaitHosted();
 
         KIT.spawn(RemoteGeneration.adopt("db1", 5, host, owner.getRef()));
-        await().untilAsserted(() -> {
-            ManualTime.get(KIT.system()).timePasses(Duration.ofSeconds(5));
-            assertTrue(owner.expectMessageClass(GenerationEvent.Ended.class, Duration.ofMillis(100))
-                    .reason()
-                    .startsWith("its node does not answer"));
-        });
+        timePasses(Duration.ofSeconds(5));
+        assertTrue(
+                owner.expectMessageClass(GenerationEvent.Ended.class).reason().startsWith("its node does not answer"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +38,10 @@ class RemoteGenerationTest {
     @AfterAll
     static void stop() {
         KIT.shutdownTestKit();
+    }
+
+    private void timePasses(Duration step) {
+        IdleActors.moveTime(KIT.system().executionContext(), () -> time.timePasses(step));
     }
 
     /** Says Ended to Stop. */
@@ -89,7 +94,7 @@ class RemoteGenerationTest {
     @Test
     void givenAHostThatIsSilent_whenTheLimitPasses_thenItHasEnded() {
         host.receiveMessage();
-        time.timePasses(Duration.ofSeconds(5));
+        timePasses(Duration.ofSeconds(5));
         assertTrue(endedBecause().startsWith("its node does not answer"));
         owner.expectTerminated(remote);
     }
@@ -106,7 +111,7 @@ class RemoteGenerationTest {
         ActorRef<GenerationCommand> hosted = host();
         remote.tell(GenerationCommand.Kill.INSTANCE);
         assertEquals(GenerationCommand.Kill.INSTANCE, told.receiveMessage());
-        time.timePasses(Duration.ofSeconds(10));
+        timePasses(Duration.ofSeconds(10));
         assertTrue(endedBecause().startsWith("its node does not answer"));
         owner.expectTerminated(remote);
         owner.expectTerminated(hosted);
@@ -128,7 +133,7 @@ class RemoteGenerationTest {
         hosted.tell(GenerationCommand.Stop.INSTANCE);
         assertEquals(ENDED, deaf.receiveMessage());
         deaf.expectNoMessage(Duration.ofMillis(50));
-        time.timePasses(Duration.ofSeconds(1));
+        timePasses(Duration.ofSeconds(1));
         assertEquals(ENDED, deaf.receiveMessage());
         deaf.stop();
         owner.expectTerminated(hosted);

@@ -3,6 +3,7 @@ package io.spg99.gateway.lease;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -44,6 +45,10 @@ class GatewayDatabaseTest {
     @AfterEach
     void stop() {
         actors.shutdownTestKit();
+    }
+
+    private void timePasses(Duration step) {
+        IdleActors.moveTime(actors.system().executionContext(), () -> time.timePasses(step));
     }
 
     /** A session that reports what it is told. */
@@ -243,7 +248,7 @@ class GatewayDatabaseTest {
                 Optional.of(first),
                 database.expectMessageClass(LeaseCommand.Acquire.class).since());
         database.expectNoMessage(A_MOMENT);
-        time.timePasses(RETRY);
+        timePasses(RETRY);
         assertEquals(
                 Optional.of(first),
                 database.expectMessageClass(LeaseCommand.Acquire.class).since());
@@ -253,21 +258,22 @@ class GatewayDatabaseTest {
     void givenLostMessages_whenWaiting_thenAcquireIsRepeated() {
         Session session = new Session().checkout();
         expectAcquire();
-        time.timePasses(RETRY);
+        timePasses(RETRY);
         expectAcquire();
-        time.timePasses(RETRY);
+        timePasses(RETRY);
         expectAcquire().tell(granted(2));
         session.expectLease(2);
         expectRenew(2, 1);
-        time.expectNoMessageFor(RETRY, database);
+        timePasses(RETRY);
+        database.expectNoMessage(Duration.ZERO);
     }
 
     @Test
     void givenLease_whenTimePasses_thenItIsRenewedThreeTimesPerTtl() {
         leased(new Session());
-        time.timePasses(TTL.dividedBy(3));
+        timePasses(TTL.dividedBy(3));
         expectRenew(2, 1);
-        time.timePasses(TTL.dividedBy(3));
+        timePasses(TTL.dividedBy(3));
         expectRenew(2, 1);
     }
 
@@ -288,7 +294,8 @@ class GatewayDatabaseTest {
         leased(session);
         session.done();
         database.expectMessage(new LeaseCommand.Release("gw", 2));
-        time.expectNoMessageFor(TTL, database);
+        timePasses(TTL);
+        database.expectNoMessage(Duration.ZERO);
         assertEquals(0, meters.get("spg99.lease.active").gauge().value());
         new Session().checkout();
         expectAcquire();
@@ -300,7 +307,8 @@ class GatewayDatabaseTest {
         expectAcquire();
         session.done();
         database.expectMessage(new LeaseCommand.Release("gw", LeaseCommand.Release.ANY_GENERATION));
-        time.expectNoMessageFor(RETRY.multipliedBy(2), database);
+        timePasses(RETRY.multipliedBy(2));
+        database.expectNoMessage(Duration.ZERO);
         session.told.expectNoMessage(A_MOMENT);
     }
 
@@ -332,7 +340,7 @@ class GatewayDatabaseTest {
         expectRenew(2, 1);
         gateway.tell(granted(2));
         expectRenew(2, 1);
-        time.timePasses(TTL.dividedBy(3));
+        timePasses(TTL.dividedBy(3));
         expectRenew(2, 1);
         session.told.expectNoMessage(A_MOMENT);
         gateway.tell(lost(2));
@@ -346,7 +354,8 @@ class GatewayDatabaseTest {
         gateway.tell(new LeaseEvent.Revoked(2, LeaseEvent.Reason.STOPPED));
         session.told.expectMessage(new LeaseEvent.Revoked(2, LeaseEvent.Reason.STOPPED));
         session.done();
-        time.expectNoMessageFor(TTL, database);
+        timePasses(TTL);
+        database.expectNoMessage(Duration.ZERO);
     }
 
     @Test
@@ -356,7 +365,7 @@ class GatewayDatabaseTest {
         gateway.tell(lost(2));
         session.told.expectMessage(lost(2));
         session.connectFailed(2);
-        time.timePasses(RECONNECT);
+        timePasses(RECONNECT);
         gateway = expectAcquire();
         gateway.tell(granted(2));
         session.told.expectNoMessage(A_MOMENT);
@@ -371,7 +380,7 @@ class GatewayDatabaseTest {
         session.connectFailed(2);
         database.expectMessage(new LeaseCommand.Unanswered("gw"));
         database.expectNoMessage(A_MOMENT);
-        time.timePasses(RECONNECT);
+        timePasses(RECONNECT);
         expectAcquire();
         gateway.tell(granted(2));
         session.expectLease(2);
@@ -428,7 +437,8 @@ class GatewayDatabaseTest {
         two.told.expectMessage(REFUSED);
         one.done();
         two.done();
-        time.expectNoMessageFor(RETRY, database);
+        timePasses(RETRY);
+        database.expectNoMessage(A_MOMENT);
     }
 
     @Test
@@ -485,10 +495,9 @@ class GatewayDatabaseTest {
         database.expectMessage(new LeaseCommand.Release("gw", 2));
         Session next = new Session();
         // Until the registry has heard of the failure, a checkout still goes to the dead actor.
-        LeaseCommand.Acquire acquire = database.awaitAssert(Duration.ofSeconds(30), () -> {
-            next.checkout();
-            return database.expectMessageClass(LeaseCommand.Acquire.class, Duration.ofMillis(200));
-        });
+        IdleActors.await(actors.system().executionContext());
+        next.checkout();
+        LeaseCommand.Acquire acquire = database.expectMessageClass(LeaseCommand.Acquire.class);
         acquire.replyTo().tell(granted(2));
         next.expectLease(2);
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,8 +68,10 @@ class ConnectionPoolsTest {
     private void pass(Duration duration) {
         Duration step = Duration.ofSeconds(2);
         for (Duration done = Duration.ZERO; done.compareTo(duration) < 0; done = done.plus(step)) {
-            clock.move(step);
-            time.timePasses(step);
+            IdleActors.moveTime(actors.system().executionContext(), () -> {
+                clock.move(step);
+                time.timePasses(step);
+            });
             activity();
         }
     }

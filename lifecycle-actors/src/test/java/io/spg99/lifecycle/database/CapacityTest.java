@@ -10,6 +10,7 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.ReplicaDemand;
+import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -71,13 +72,15 @@ class CapacityTest {
         world.prepared(world.expectPrepare(2));
     }
 
-    private void beginReadSession() {
+    /** Returns the Gateway, which gets its answer when the replicas have noted the session. */
+    private TestProbe<ReplicaRoutes> beginReadSession() {
         Tunables tunables = new Tunables(Duration.ofMinutes(5), false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
         world.database.tell(
                 new Database.Change(tunables.with(new Readers(false, 1)), Optional.empty(), world.replies.getRef()));
         world.accepted();
-        world.database.tell(new Database.FromReaders(
-                new ReplicaDemand("gw1", 1, 1, 1, List.of(), KIT.system().ignoreRef())));
+        TestProbe<ReplicaRoutes> gateway = KIT.createTestProbe();
+        world.database.tell(new Database.FromReaders(new ReplicaDemand("gw1", 1, 1, 1, List.of(), gateway.getRef())));
+        return gateway;
     }
 
     @Test
@@ -186,7 +189,7 @@ class CapacityTest {
         world.wake(2);
         world.countsMemory.set(true);
         GenerationCommand.LastUsed read = new GenerationCommand.LastUsed(Optional.of(world.clock.instant()));
-        beginReadSession();
+        beginReadSession().receiveMessage();
         world.generation.expectMessage(read);
         world.timePasses(Duration.ofSeconds(15));
 

@@ -489,7 +489,7 @@ class DatabaseHistoryTest {
         promise(world, 3);
         archive(END);
         answers.expectMessageClass(HistoryReply.Located.class);
-        world.clock.advance(Duration.ofDays(2));
+        world.clockAdvances(Duration.ofDays(2));
         Lsn lastCommit = END.plus(-1000);
         histories.earliest = Optional.of(lastCommit);
 

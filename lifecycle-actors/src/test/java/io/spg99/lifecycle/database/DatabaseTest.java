@@ -343,7 +343,7 @@ class DatabaseTest {
     void givenAStartThatTookAWhile_whenItAccepts_thenSafekeepersFollowWithoutATickOfPekkosClock() {
         world.prepared(wakeForAClient());
         awaitBootingActor();
-        world.clock.advance(Duration.ofMillis(10));
+        world.clockAdvances(Duration.ofMillis(10));
 
         assertEquals(2, world.accepting(2).generation());
     }
@@ -411,7 +411,7 @@ class DatabaseTest {
         world.demand();
         world.expectPrepare(2).replyTo().tell(new QuorumReply.Unavailable("one of three"));
         world.quorum.expectNoMessage(Duration.ofMillis(20));
-        world.clock.advance(Duration.ofSeconds(61));
+        world.clockAdvances(Duration.ofSeconds(61));
         world.timePassesUntilItActs(Duration.ofMillis(100));
         world.expectActivityQuestion().tell(world.activity(0, 0, 0));
         assertEquals(

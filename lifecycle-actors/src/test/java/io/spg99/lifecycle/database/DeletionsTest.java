@@ -97,7 +97,7 @@ class DeletionsTest {
 
     /** The scheduler's time stands still, because a jump would also end the journal's wait for a write. */
     private void letPass(Duration time) {
-        world.clock.advance(time);
+        world.clockAdvances(time);
         world.deliver(new InternalMessage.Elapsed(Timer.EXPIRY));
     }
 

@@ -25,8 +25,6 @@ import org.junit.jupiter.api.Test;
 /** Two nodes with real sharding, whose databases have no writer. */
 class EvacuationTest {
 
-    private static final Duration LIMIT = Duration.ofMinutes(1);
-
     private final TestNode first = new TestNode("first");
     private final TestNode second = new TestNode("second");
 
@@ -73,8 +71,7 @@ class EvacuationTest {
     /** Each of these IDs has a shard of its own. */
     private void use(int from, int to) {
         IntStream.range(from, to)
-                .forEach(number -> await().atMost(LIMIT)
-                        .ignoreExceptions()
+                .forEach(number -> await().ignoreExceptions()
                         .until(() -> first.databases
                                         .describe("db" + number)
                                         .toCompletableFuture()
@@ -83,9 +80,7 @@ class EvacuationTest {
     }
 
     private void awaitShards(int onFirst, int onSecond) {
-        await().atMost(LIMIT)
-                .untilAsserted(
-                        () -> assertEquals(List.of(onFirst, onSecond), List.of(first.shards(), second.shards())));
+        await().untilAsserted(() -> assertEquals(List.of(onFirst, onSecond), List.of(first.shards(), second.shards())));
     }
 
     @Test
@@ -101,7 +96,7 @@ class EvacuationTest {
         use(4, 6);
         awaitShards(0, 6);
 
-        await().atMost(LIMIT).until(() -> second.states.openPeers().isEmpty());
+        await().until(() -> second.states.openPeers().isEmpty());
         second.drain();
         assertEquals(6, second.shards());
 

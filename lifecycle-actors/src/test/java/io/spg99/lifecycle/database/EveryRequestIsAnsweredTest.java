@@ -1,10 +1,12 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.database.Database.Command;
 import io.spg99.lifecycle.database.context.OpenRequests;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
@@ -57,7 +59,13 @@ import org.junit.jupiter.api.TestFactory;
 @Slow
 class EveryRequestIsAnsweredTest {
 
-    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    /** The journal has a thread of its own here, because it blocks while a test holds a write. */
+    private static final ActorTestKit KIT =
+            ActorTestKit.create(ConfigFactory.parseString("""
+                    pekko.persistence.journal-plugin-fallback.plugin-dispatcher =
+                      pekko.persistence.dispatchers.default-plugin-dispatcher
+                    """).withFallback(World.CONFIG));
+
     private static final HeldJournal JOURNAL = new HeldJournal();
 
     @BeforeAll
@@ -420,7 +428,9 @@ class EveryRequestIsAnsweredTest {
             Optional<Hold> hold = next.get();
             return hold.filter(held ->
                             held.persistenceId().equals(persistenceId) && next.compareAndSet(hold, Optional.empty()))
-                    .map(held -> held.result().orTimeout(30, TimeUnit.SECONDS).join())
+                    .map(held -> held.result()
+                            .orTimeout(HANG_SECONDS, TimeUnit.SECONDS)
+                            .join())
                     .orElse(ProcessingSuccess.getInstance());
         }
     }

@@ -10,7 +10,6 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +51,7 @@ final class FakeHistories implements TimelineHistories {
     }
 
     private static <T> T next(BlockingQueue<T> calls) {
-        Awaitility.await("a request").atMost(Duration.ofMinutes(1)).until(() -> !calls.isEmpty());
+        Awaitility.await("a request").until(() -> !calls.isEmpty());
         return calls.remove();
     }
 

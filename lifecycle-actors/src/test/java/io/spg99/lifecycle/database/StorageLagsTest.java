@@ -52,7 +52,6 @@ class StorageLagsTest {
 
     private void await(String gauge, double expected) {
         Awaitility.await(gauge)
-                .atMost(Duration.ofMinutes(1))
                 .untilAsserted(
                         () -> assertEquals(expected, meters.get(gauge).gauge().value()));
     }

@@ -41,6 +41,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,7 +72,6 @@ import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitSnapshotPlugin;
 import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
 import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionTimeoutException;
 
 /**
  * A Database actor and the fakes around it: children that pass on what they are told, ports that do as the test says, time
@@ -80,6 +80,13 @@ import org.awaitility.core.ConditionTimeoutException;
 final class World {
 
     static final Config CONFIG = ManualTime.config()
+            // With the journal on the actors' dispatcher, idle actors have no write in progress.
+            .withFallback(ConfigFactory.parseString("""
+                    pekko.persistence {
+                      journal-plugin-fallback.plugin-dispatcher = pekko.actor.default-dispatcher
+                      snapshot-store-plugin-fallback.plugin-dispatcher = pekko.actor.default-dispatcher
+                    }
+                    """))
             .withFallback(PersistenceTestKitPlugin.getInstance().config())
             .withFallback(PersistenceTestKitSnapshotPlugin.config())
             .withFallback(ConfigFactory.load());
@@ -302,23 +309,30 @@ final class World {
 
     // ---- what the test does -------------------------------------------------------------------------------------
 
+    /** Returns when the actor, its children and the journal have done all that they can do before more time passes. */
+    void awaitIdle() {
+        IdleActors.await(kit.system().executionContext());
+    }
+
     void timePasses(Duration step) {
+        IdleActors.moveTime(kit.system().executionContext(), () -> {
+            clock.advance(step);
+            time.timePasses(step);
+        });
+    }
+
+    /** No timer fires. */
+    void clockAdvances(Duration step) {
+        awaitIdle();
         clock.advance(step);
-        time.timePasses(step);
     }
 
     /** Time passes, step by step, until a timer of the actor makes it say something to one of its children. */
     void timePassesUntilItActs(Duration step) {
+        awaitIdle();
         int before = heard.get();
         for (int steps = 0; steps < 30 && heard.get() == before; steps++) {
             timePasses(step);
-            try {
-                await().pollInterval(Duration.ofMillis(5))
-                        .atMost(Duration.ofMillis(500))
-                        .until(() -> heard.get() != before);
-            } catch (ConditionTimeoutException e) {
-                // the timer was not set yet: another step
-            }
         }
     }
 
@@ -332,13 +346,14 @@ final class World {
         database = spawnDatabase();
     }
 
-    /** Returns when the actor has taken the command from its mailbox. */
+    /** Returns when the actor has handled the command. */
     void deliver(Database.Command command) {
         database.tell(command);
         Database.Command message = received.receiveMessage();
         while (!message.equals(command)) {
             message = received.receiveMessage();
         }
+        awaitIdle();
     }
 
     void create() {
@@ -379,7 +394,7 @@ final class World {
     /** Returns when the actor has handled the report. It reads the clock for that, so no time may pass meanwhile. */
     void report(GenerationEvent event) {
         say(event);
-        deliver(new InternalMessage.Answered<>(-1, new Outcome.Failed<>("a stale answer, which the actor ignores")));
+        awaitIdle();
     }
 
     void say(QuorumEvent event) {
@@ -389,6 +404,7 @@ final class World {
     QuorumCommand.Prepare expectPrepare(int generation) {
         QuorumCommand.Prepare prepare = quorum.expectMessageClass(QuorumCommand.Prepare.class);
         assertEquals(generation, prepare.generation());
+        awaitIdle();
         return prepare;
     }
 
@@ -418,6 +434,7 @@ final class World {
         }
         QuorumCommand.Prepare prepare = (QuorumCommand.Prepare) next;
         assertEquals(generation, prepare.generation());
+        awaitIdle();
         return prepare;
     }
 
@@ -517,7 +534,10 @@ final class World {
     // ---- what the test expects ----------------------------------------------------------------------------------
 
     DatabaseView accepted() {
-        return replies.expectMessageClass(DatabaseReply.Accepted.class).view();
+        DatabaseView view =
+                replies.expectMessageClass(DatabaseReply.Accepted.class).view();
+        awaitIdle();
+        return view;
     }
 
     DatabaseView described() {
@@ -530,6 +550,7 @@ final class World {
         while (!kind.isInstance(command)) {
             command = quorum.receiveMessage();
         }
+        awaitIdle();
         return kind.cast(command);
     }
 
@@ -574,14 +595,15 @@ final class World {
                 quorum.expectMessageClass(QuorumCommand.Release.class).generation());
     }
 
-    /** Waits until the newest event written is of this kind. */
+    /** Waits until the newest event written is of this kind, and the actor has done what follows from it. */
     <T extends DatabaseEvent> T expectWritten(Class<T> type) {
-        await(type.getSimpleName() + " written")
-                .until(() -> !written().isEmpty() && type.isInstance(written().getLast()));
-        return type.cast(written().getLast());
+        List<DatabaseEvent> seen = await(type.getSimpleName() + " written")
+                .until(this::written, events -> !events.isEmpty() && type.isInstance(events.getLast()));
+        return type.cast(seen.getLast());
     }
 
     List<DatabaseEvent> written() {
+        awaitIdle();
         List<DatabaseEvent> events = new ArrayList<>();
         journal.persistedInStorage("Database|" + id).forEach(event -> events.add((DatabaseEvent) event));
         return events;
@@ -598,10 +620,12 @@ final class World {
 
     void expectState(String state) {
         await("catalog shows " + state).until(() -> catalog.last().equals(state));
+        awaitIdle();
     }
 
     void expectPassivation() {
         assertTrue(shard.receiveMessage() instanceof ClusterSharding.Passivate<?>);
+        awaitIdle();
     }
 
     /** Completes when the current actor has stopped. */

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.nodes.safekeeper.store.StoreMessage;
@@ -8,6 +9,7 @@ import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -29,6 +31,10 @@ class StartupScanTest {
         kit.shutdownTestKit();
     }
 
+    private void timePasses(Duration step) {
+        IdleActors.moveTime(kit.system().executionContext(), () -> time.timePasses(step));
+    }
+
     private static List<TimelineId> timelines(int count) {
         return IntStream.range(0, count)
                 .mapToObj(number -> new TimelineId("%032x".formatted(number)))
@@ -37,15 +43,6 @@ class StartupScanTest {
 
     private SafekeeperCommand.GetPosition expectAsked(TimelineId timeline) {
         SafekeeperCommand.GetPosition asked = safekeeper.expectMessageClass(SafekeeperCommand.GetPosition.class);
-        assertEquals(timeline, asked.timeline());
-        return asked;
-    }
-
-    /** To be tried again: there is no event that says when its rest begins. */
-    private SafekeeperCommand.GetPosition expectLater(TimelineId timeline) {
-        time.timePasses(Duration.ofSeconds(1));
-        SafekeeperCommand.GetPosition asked =
-                safekeeper.expectMessageClass(SafekeeperCommand.GetPosition.class, Duration.ofMillis(50));
         assertEquals(timeline, asked.timeline());
         return asked;
     }
@@ -68,8 +65,10 @@ class StartupScanTest {
 
         answer(expectAsked(known.get(0)));
         expectAsked(known.get(1));
-        time.expectNoMessageFor(Duration.ofSeconds(4), safekeeper, seat);
-        time.timePasses(Duration.ofSeconds(1));
+        timePasses(Duration.ofSeconds(4));
+        safekeeper.expectNoMessage(Duration.ZERO);
+        seat.expectNoMessage(Duration.ZERO);
+        timePasses(Duration.ofSeconds(1));
         answer(expectAsked(known.get(2)));
 
         seat.expectMessage(StoreSeat.OPEN);
@@ -82,8 +81,11 @@ class StartupScanTest {
 
         for (int number = 0; number < known.size(); number++) {
             TimelineId next = known.get(number);
-            boolean rests = number > 0 && number % 100 == 0;
-            answer(rests ? safekeeper.awaitAssert(() -> expectLater(next)) : expectAsked(next));
+            if (number > 0 && number % 100 == 0) {
+                // A later rest lasts as long as the work before it took on the real clock.
+                timePasses(HANG);
+            }
+            answer(expectAsked(next));
         }
 
         seat.expectMessage(StoreSeat.OPEN);
@@ -95,12 +97,11 @@ class StartupScanTest {
         TimelineId last = known.getLast();
         kit.spawn(StartupScan.create(known, timeline -> !timeline.equals(last), safekeeper.getRef(), seat.getRef()));
 
-        // Its rest has begun by then.
-        safekeeper.expectNoMessage(Duration.ofMillis(200));
-        time.timePasses(Duration.ofSeconds(2));
+        timePasses(Duration.ofSeconds(2));
         safekeeper.expectNoMessage(Duration.ofMillis(100));
 
-        answer(safekeeper.awaitAssert(() -> expectLater(last)));
+        timePasses(Duration.ofSeconds(1));
+        answer(expectAsked(last));
         seat.expectMessage(StoreSeat.OPEN);
     }
 

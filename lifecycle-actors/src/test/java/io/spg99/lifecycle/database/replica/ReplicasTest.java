@@ -30,6 +30,7 @@ import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.IdleActors;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -150,13 +151,16 @@ class ReplicasTest {
     private void pass(int seconds, Runnable everySecond, int active, String... busy) {
         for (int second = 0; second < seconds; second++) {
             ask(active, busy);
+            IdleActors.await(KIT.system().executionContext());
             clock.advance(Duration.ofSeconds(1));
             everySecond.run();
         }
     }
 
     private void quorumReaches(Lsn position) {
-        ManualTime.get(KIT.system()).timePasses(Duration.ofMillis(100));
+        IdleActors.moveTime(
+                KIT.system().executionContext(),
+                () -> ManualTime.get(KIT.system()).timePasses(Duration.ofMillis(100)));
         quorum.expectMessageClass(QuorumCommand.GetPositions.class)
                 .replyTo()
                 .tell(new QuorumReply.Positions(2, position, Map.of()));
@@ -305,6 +309,7 @@ class ReplicasTest {
         Agent agent = expectStart().report();
         ask(1, agent.id());
 
+        IdleActors.await(KIT.system().executionContext());
         clock.advance(IDLE_TIMEOUT.plusSeconds(1));
         agent.report();
 

@@ -2,6 +2,7 @@ package io.spg99.nodes.safekeeper.store;
 
 import io.spg99.nodes.safekeeper.serve.Sleepers;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.testing.rules.IdleActors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +41,7 @@ class StoreSeatTest {
         for (int greeting = 0; greeting < 10; greeting++) {
             seat.tell(new StoreMessage.Hello("peer", Seats.NONE, false, true, Optional.of(0), peer.getRef()));
             peer.expectMessageClass(StoreMessage.Hello.class);
-            time.timePasses(Duration.ofMillis(100));
+            IdleActors.moveTime(kit.system().executionContext(), () -> time.timePasses(Duration.ofMillis(100)));
         }
 
         node.expectMessage("caught up");

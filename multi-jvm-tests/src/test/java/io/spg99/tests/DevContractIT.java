@@ -6,19 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
-import io.spg99.tests.process.JavaProcess;
 import io.spg99.tests.process.OrdinaryUser;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -28,7 +24,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,71 +53,19 @@ class DevContractIT {
         FileTree.delete(directory);
     }
 
-    @Test
-    void helpAndVersionExist() throws Exception {
-        // The calls are independent, so their JVMs start side by side.
-        Process help = JavaProcess.start(List.of("--help"));
-        Process devHelp = JavaProcess.start(List.of("dev", "--help"));
-        Process version = JavaProcess.start(List.of("--version"));
-        Process wrong = JavaProcess.start(List.of("dev", "--no-such-option"));
-        assertTrue(Exit.of(help).output().contains("dev"));
-        assertTrue(Exit.of(devHelp).output().contains("--idle-timeout"));
-        assertTrue(Exit.of(version).output().contains("spg99"));
-        assertEquals(2, Exit.of(wrong).code());
-    }
-
-    @Test
-    void givenABusyPort_whenStarted_thenOneLineSaysWhatToDo() throws Exception {
-        try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String port = String.valueOf(busy.getLocalPort());
-            assertRefused(DevProcess.launch(directory.resolve("a"), "--http-port", port), "--http-port");
-            assertRefused(DevProcess.launch(directory.resolve("b"), "--gateway-port", port), "--gateway-port");
-        }
-    }
-
-    @Test
-    void givenADirectoryOfSomebodyElse_whenStarted_thenItIsLeftAlone() throws Exception {
-        Path foreign = Files.createDirectory(directory.resolve("foreign"));
-        Path file = Files.writeString(foreign.resolve("thesis.txt"), "years of work");
-        assertRefused(DevProcess.launch(foreign), "--data");
-        assertRefused(DevProcess.launch(foreign, "--reset"), "--data");
-        assertTrue(Files.exists(file));
-        assertRefused(DevProcess.launch(file), "--data");
-    }
-
-    @Test
-    void givenARunningPlatform_whenASecondStartsOnItsDirectory_thenItIsRefused() throws Exception {
-        Path data = directory.resolve("data");
-        try (DevProcess first = DevProcess.start(data)) {
-            assertRefused(DevProcess.launch(data), "another spg99");
-            String httpPort = first.get("api_url").replaceAll(".*:", "");
-            assertRefused(
-                    DevProcess.launch(data, "--http-port", httpPort, "--gateway-port", first.get("gateway_port")),
-                    "another spg99");
-            assertTrue(first.process().isAlive());
-
-            assertEquals("demo", first.get("tenant"));
-            assertEquals("app", first.get("database"));
-            for (String field : List.of("api_url", "api_key", "console_url", "gateway_host", "gateway_port", "dsn")) {
-                assertFalse(first.get(field).isEmpty(), field);
-            }
-            assertTrue(Files.exists(Path.of(first.get("gateway_ca"))));
-            assertEquals(
-                    "rw-------",
-                    PosixFilePermissions.toString(Files.getPosixFilePermissions(data.resolve("dev.json"))));
-        }
-    }
-
     /** One scenario, because a platform takes seconds to start. */
     @Test
-    void givenALedger_whenTheProgramIsKilledAndStartedAgainAndStopped_thenNothingAcknowledgedIsMissing()
-            throws Exception {
+    void givenALedgerAndUsage_whenTheProgramIsKilledAndStartedAgainAndStopped_thenNothingIsMissing() throws Exception {
         Path data = directory.resolve("data");
-        DevProcess dev = DevProcess.start(data);
-        try (Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password())) {
+        try (DevProcess dev = DevProcess.start(data);
+                Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password())) {
+            assertSecondStartIsRefused(dev);
+            assertDevFileIsCompleteAndPrivate(dev);
+            MeteredUse.useUntilAllIsMeasured(dev);
             ledger.createTable();
             ledger.start(4);
             ledger.awaitProgress(500);
+            MeteredUse counted = MeteredUse.read(dev);
             dev.kill();
             Awaitility.await("end of every PostgreSQL process")
                     .atMost(ORPHAN_LIMIT)
@@ -138,11 +81,35 @@ class DevContractIT {
                 assertEquals(
                         dev.get("dsn").replace(dev.get("gateway_port"), ""),
                         again.get("dsn").replace(again.get("gateway_port"), ""));
+                counted.assertKeptAndReadWithoutAWake(again);
                 ledger.at(again.jdbcUrl()).verify();
                 ledger.dropTable();
                 stopUnderLoad(again);
             }
         }
+    }
+
+    /** The lock is between processes, so these refusals need real launches. {@link DevRefusalsTest} has the others. */
+    private static void assertSecondStartIsRefused(DevProcess first) throws Exception {
+        assertRefused(DevProcess.launch(first.data()), "another spg99");
+        String httpPort = first.get("api_url").replaceAll(".*:", "");
+        assertRefused(
+                DevProcess.launch(first.data(), "--http-port", httpPort, "--gateway-port", first.get("gateway_port")),
+                "another spg99");
+        assertTrue(first.process().isAlive());
+    }
+
+    private static void assertDevFileIsCompleteAndPrivate(DevProcess dev) throws IOException {
+        assertEquals("demo", dev.get("tenant"));
+        assertEquals("app", dev.get("database"));
+        for (String field : List.of("api_url", "api_key", "console_url", "gateway_host", "gateway_port", "dsn")) {
+            assertFalse(dev.get(field).isEmpty(), field);
+        }
+        assertTrue(Files.exists(Path.of(dev.get("gateway_ca"))));
+        assertEquals(
+                "rw-------",
+                PosixFilePermissions.toString(
+                        Files.getPosixFilePermissions(dev.data().resolve("dev.json"))));
     }
 
     private static void stopUnderLoad(DevProcess dev) throws Exception {
@@ -217,14 +184,5 @@ class DevContractIT {
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
-    }
-
-    @Test
-    void givenAnOrdinaryUser_whenItCannotWriteTheDirectory_thenTheStartIsRefused() throws Exception {
-        Optional<OrdinaryUser> other = OrdinaryUser.in(directory);
-        assumeTrue(other.isPresent(), "needs root and setpriv; as an ordinary user every other test shows it");
-        OrdinaryUser user = other.orElseThrow();
-        Path closed = Files.createDirectory(directory.resolve("closed"));
-        assertRefused(DevProcess.launch(user, closed.resolve("data")), "--data");
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.cluster.cli.Main;
@@ -7,6 +8,8 @@ import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -19,13 +22,46 @@ class DevRefusalsTest {
     @TempDir
     Path directory;
 
-    private static Exit dev(Path data, String... options) {
+    private static Exit spg99(String... call) {
         StringWriter output = new StringWriter();
         PrintWriter writer = new PrintWriter(output, true);
-        String[] call = Stream.concat(Stream.of("dev", "--data", data.toString()), Stream.of(options))
-                .toArray(String[]::new);
         int code = Main.commandLine().setOut(writer).setErr(writer).execute(call);
         return new Exit(code, output.toString());
+    }
+
+    private static Exit dev(Path data, String... options) {
+        return spg99(Stream.concat(Stream.of("dev", "--data", data.toString()), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    @Test
+    void helpAndVersionExist() {
+        assertTrue(spg99("--help").output().contains("dev"));
+        assertTrue(spg99("dev", "--help").output().contains("--idle-timeout"));
+        assertTrue(spg99("--version").output().contains("spg99"));
+        assertEquals(2, spg99("dev", "--no-such-option").code());
+    }
+
+    @Test
+    void givenABusyPort_whenStarted_thenOneLineSaysWhatToDo() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String busy = String.valueOf(socket.getLocalPort());
+            String free = String.valueOf(ReservedPorts.next());
+            dev(directory.resolve("a"), "--http-port", busy, "--gateway-port", free)
+                    .assertRefusal("--http-port");
+            dev(directory.resolve("b"), "--http-port", free, "--gateway-port", busy)
+                    .assertRefusal("--gateway-port");
+        }
+    }
+
+    @Test
+    void givenADirectoryOfSomebodyElse_whenStarted_thenItIsLeftAlone() throws IOException {
+        Path foreign = Files.createDirectory(directory.resolve("foreign"));
+        Path file = Files.writeString(foreign.resolve("thesis.txt"), "years of work");
+        dev(foreign).assertRefusal("--data");
+        dev(foreign, "--reset").assertRefusal("--data");
+        assertTrue(Files.exists(file));
+        dev(file).assertRefusal("--data");
     }
 
     @Test

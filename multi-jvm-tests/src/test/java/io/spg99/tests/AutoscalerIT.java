@@ -11,7 +11,6 @@ import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.EventFollower;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -24,8 +23,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Slow
 @Isolated
 class AutoscalerIT {
-
-    private static final Duration LIMIT = Duration.ofSeconds(90);
 
     /** Seconds instead of minutes, one profile at a time, and profiles so small that any load is too much for L1 and L2. */
     private static final String[] QUICK = {
@@ -77,7 +74,7 @@ class AutoscalerIT {
     }
 
     private static void await(DevProcess dev, Predicate<JsonNode> wanted) {
-        dev.api().awaitDatabase(dev.get("tenant"), dev.get("database"), LIMIT, wanted);
+        dev.api().awaitDatabase(dev.get("tenant"), dev.get("database"), Limits.HANG, wanted);
     }
 
     private static String states(EventFollower events, String id) {

@@ -55,7 +55,7 @@ class ClientProgramsIT {
         Process process = launch(command);
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(120, TimeUnit.SECONDS));
+        assertTrue(process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS));
         assertEquals(0, process.exitValue(), output);
         return output;
     }

@@ -42,7 +42,6 @@ class ClientsIT {
 
     private static final Path MANUAL = Path.of("..", "docs", "guide", "connecting.md");
     private static final String HEAD = "| client | what to write | migrations |\n|---|---|---|\n";
-    private static final int RUN_SECONDS = 120;
 
     private static DevProcess dev;
     private static JsonNode connect;
@@ -102,7 +101,7 @@ class ClientsIT {
         Process process = builder.start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(RUN_SECONDS, TimeUnit.SECONDS), client.name());
+        assertTrue(process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), client.name());
         assertEquals(0, process.exitValue(), () -> output + read(errors));
         return output.lines().reduce("", (before, line) -> line);
     }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -113,7 +114,7 @@ class FollowIT {
             assertMoved(source);
             ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())
                     .verify();
-            assertFalse(Files.readString(dev.data().resolve("logs/spg99.log")).contains(SourceServer.PASSWORD));
+            assertFalse(NodeLogs.read(dev.data()).contains(SourceServer.PASSWORD));
         }
     }
 
@@ -145,7 +146,10 @@ class FollowIT {
             load.destroy();
             load.waitFor();
             ledger.stop();
-            Awaitility.await().during(Duration.ofMillis(1500)).until(cutover.process()::isAlive);
+            Awaitility.await()
+                    .during(Duration.ofMillis(1500))
+                    .atMost(Limits.HANG)
+                    .until(cutover.process()::isAlive);
             last.commit();
             return cutover.await().good();
         }

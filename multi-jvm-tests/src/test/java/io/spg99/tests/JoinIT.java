@@ -17,7 +17,6 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -37,7 +36,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 class JoinIT {
 
     private static final Path LAUNCHER = Path.of("..", "spg99").toAbsolutePath().normalize();
-    private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private final List<MachineProcess> machines = new ArrayList<>();
     private Path directory;
@@ -94,7 +92,7 @@ class JoinIT {
             in.write(input.getBytes(StandardCharsets.UTF_8));
         }
         String out = new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(client.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS), out);
+        assertTrue(client.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), out);
         assertEquals(0, client.exitValue(), out + Files.readString(directory.resolve("err")));
         return out.strip();
     }
@@ -116,7 +114,7 @@ class JoinIT {
     @Test
     void givenOneMachine_whenOthersJoinWithTokens_thenTheyServeADatabase() throws Exception {
         first.start();
-        first.await("Waiting for two of the three Safekeepers", LIMIT);
+        first.await("Waiting for two of the three Safekeepers", Limits.HANG);
 
         List<String> tokens = new ArrayList<>();
         for (int number = 1; number <= 3; number++) {
@@ -129,11 +127,11 @@ class JoinIT {
                     machine.data().resolve("objects"), first.data().resolve("objects"));
             machine.start();
         }
-        first.await("This node is ready", LIMIT);
+        first.await("This node is ready", Limits.HANG);
         MachineProcess gateway = machine("gate", 15, "gateway");
         join(gateway, "gateway");
         gateway.start();
-        gateway.await("This node is ready", LIMIT);
+        gateway.await("This node is ready", Limits.HANG);
 
         client("", "tenant", "create", "acme");
         client("", "db", "create", "acme/shop");

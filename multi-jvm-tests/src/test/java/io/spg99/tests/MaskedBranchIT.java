@@ -11,6 +11,7 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -182,7 +183,7 @@ class MaskedBranchIT {
             assertEquals(200, answer.status(), answer::toString);
             assertNoValue(answer);
         }
-        String log = Files.readString(dev.data().resolve("logs/spg99.log"));
+        String log = NodeLogs.read(dev.data());
         assertHas("SQLSTATE 22P02", log);
         assertFalse(
                 log.contains(PlantedValues.WORD) || log.contains("'set-by-the-script'"),

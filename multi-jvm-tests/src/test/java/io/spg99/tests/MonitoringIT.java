@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Metrics;
+import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,7 +96,7 @@ class MonitoringIT {
         String timeline =
                 dev.api().database("demo", "watched").path("timeline_id").asText();
         Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
-            String log = Files.readString(dev.data().resolve("logs/spg99.log"));
+            String log = NodeLogs.read(dev.data());
             for (String line : List.of(
                     "] demo/watched database=" + id + " stopped -> booting",
                     "] demo/watched database=" + id + " generation=2 starts on timeline=" + timeline,

@@ -39,7 +39,6 @@ class PackageIT {
 
     private static final Pattern BUILDERS = Pattern.compile("mvn|java|javac|cc|c99|c89|.*gcc.*|.*clang.*");
     private static final Pattern NOT_FOR_NODES = Pattern.compile("^(io/spg99/(bench|verify|tests|testing)|org/junit)/");
-    private static final int LIMIT_SECONDS = 60;
 
     private Path directory;
     private Path programs;
@@ -96,7 +95,7 @@ class PackageIT {
     private String run(String... words) throws Exception {
         Process process = command(words).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertTrue(process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS), output);
+        assertTrue(process.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS), output);
         assertEquals(0, process.exitValue(), output);
         return output;
     }

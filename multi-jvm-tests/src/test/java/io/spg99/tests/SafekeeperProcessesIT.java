@@ -10,6 +10,7 @@ import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -167,7 +167,7 @@ class SafekeeperProcessesIT {
             safekeeper("sk3").thaw();
 
             Awaitility.await("sk3 has what the others have")
-                    .atMost(Duration.ofMinutes(2))
+                    .atMost(Limits.HANG)
                     .until(() -> load.writer()
                                     .number("SELECT count(*) FROM pg_stat_replication WHERE application_name = 'sk3'"
                                             + " AND flush_lsn >= (SELECT max(flush_lsn) FROM pg_stat_replication)")
@@ -202,7 +202,7 @@ class SafekeeperProcessesIT {
             assertThrows(ExecutionException.class, () -> lost.get(Limits.HANG_SECONDS, TimeUnit.SECONDS));
             assertEquals(0, BulkLoad.number(dev, "SELECT count(*) FROM pg_class WHERE relname = 'loaded'"));
             assertTrue(
-                    Files.readString(data.resolve("logs").resolve("spg99.log"))
+                    NodeLogs.read(data)
                             .contains("writer lost: the writer no longer has the WAL that its Safekeepers lack"),
                     "the reason is logged");
         }

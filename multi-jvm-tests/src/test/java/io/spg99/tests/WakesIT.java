@@ -33,9 +33,6 @@ class WakesIT {
 
     private static final long SEGMENT_KILOBYTES = 4096;
 
-    /** Snapshots come seconds after a stop, and with them the end of what lies before. */
-    private static final Duration SETTLED_LIMIT = Duration.ofSeconds(60);
-
     private final DevProcess dev;
     private final ApiClient api;
 
@@ -82,7 +79,7 @@ class WakesIT {
     private static Map<String, Long> settled(Path safekeepers, String timeline) {
         Map<String, Long> sizes = new TreeMap<>();
         Awaitility.await("less than a segment")
-                .atMost(SETTLED_LIMIT)
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(500))
                 // Files that go while they are counted.
                 .ignoreException(IOException.class)

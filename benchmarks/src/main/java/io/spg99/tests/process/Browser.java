@@ -22,7 +22,10 @@ import java.util.concurrent.locks.LockSupport;
 public final class Browser implements AutoCloseable {
 
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final Duration LIMIT = Duration.ofSeconds(60);
+
+    /** Only a hang reaches it, also on a slow and busy machine. */
+    private static final Duration LIMIT = Duration.ofMinutes(2);
+
     private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
 
     /** Visible elements of a selector whose text or label contains some words; the innermost one of the first. */

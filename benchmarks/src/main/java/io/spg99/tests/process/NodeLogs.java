@@ -1,14 +1,38 @@
 package io.spg99.tests.process;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 
-/** Keeps the logs of a test's nodes, so that the cause of a failure can be found after their directories are gone. */
+/** Reads the logs of a test's nodes, and keeps them so that a failure's cause outlives their directories. */
 public final class NodeLogs {
 
     private NodeLogs() {}
+
+    /**
+     * Returns a node's log with the files of earlier days, so that no line and no position in it is lost at midnight.
+     *
+     * @param data the node's data directory
+     */
+    public static String read(Path data) throws IOException {
+        Path logs = data.resolve("logs");
+        StringBuilder text = new StringBuilder();
+        try (Stream<Path> files = Files.list(logs)) {
+            for (Path file : files.filter(file -> file.toString().endsWith(".log.gz"))
+                    .sorted()
+                    .toList()) {
+                try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
+                    text.append(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+                }
+            }
+        }
+        return text + Files.readString(logs.resolve("spg99.log"));
+    }
 
     /**
      * Appends a node's log to a file below the directory in the property {@code spg99.node.logs}, if that is set.

@@ -105,7 +105,10 @@ class CapacityIT {
         await("the API", () -> api.get("/v2/health").status() > 0);
         start("wal", "safekeeper", 0);
         start("large", "compute, safekeeper", LARGE_MIB);
-        await("all nodes are ready", () -> nodes.values().stream().allMatch(ClusterNodeProcess::isReady));
+        HealthyCluster.await(
+                () -> await("all nodes are ready", () -> nodes.values().stream().allMatch(ClusterNodeProcess::isReady)),
+                List.of(api),
+                nodes.size());
         tenant = api.post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}").body();
         for (int number = 0; books.size() < 2; number++) {
             openLedger("books" + number);
@@ -195,8 +198,7 @@ class CapacityIT {
         assertHealthReportsAFullCluster();
         assertDrainWaitsForRoom();
         for (String node : books.keySet()) {
-            assertFalse(Files.readString(directory.resolve(node + "/logs/spg99.log"))
-                    .contains("exited unexpectedly"));
+            assertFalse(NodeLogs.read(directory.resolve(node)).contains("exited unexpectedly"));
         }
         String crashed = busy.keySet().iterator().next();
         try (Connection session = Objects.requireNonNull(busy.remove(crashed))) {

@@ -112,6 +112,7 @@ class ClusterIT {
     void start() throws Exception {
         assumeTrue(Machines.allowed(), "needs root, for network namespaces");
         cluster = MachineCluster.start(DevProcess.temporaryDirectory(), MachineCluster.PATIENT);
+        awaitHealth();
         tenant = cluster.api(1).post("/v2/tenants", "{\"name\": \"bank\"}").body();
     }
 
@@ -206,7 +207,7 @@ class ClusterIT {
     private void awaitRenewal(int machine) {
         Path certificate = cluster.memberCertificate(machine);
         Awaitility.await(certificate.toString())
-                .atMost(Duration.ofMinutes(1))
+                .atMost(Limits.HANG)
                 .until(() -> end(certificate).isAfter(Instant.now().plus(Duration.ofDays(700))));
     }
 
@@ -403,12 +404,12 @@ class ClusterIT {
             String name = "m" + MachineCluster.GATEWAY;
             cluster.machines().freeze(MachineCluster.GATEWAY);
             Awaitility.await(name + " is excluded")
-                    .atMost(Duration.ofMinutes(1))
+                    .atMost(Limits.HANG)
                     .until(() -> state(name).equals("down"));
             cluster.machines().thaw(MachineCluster.GATEWAY);
             ledger.awaitProgress(20);
             Awaitility.await(name + " is a member again")
-                    .atMost(Duration.ofMinutes(1))
+                    .atMost(Limits.HANG)
                     .until(() -> state(name).equals("up"));
             cluster.awaitAllReady();
             ledger.awaitProgress(50);

@@ -10,10 +10,10 @@ import io.spg99.tests.RoleClients;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.HttpProbe;
 import io.spg99.tests.process.Metrics;
+import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -178,7 +178,7 @@ final class PlannedWork {
                                 .until(() -> cluster.writersMachine(other, DATABASES.getFirst()) != machine);
                     }
                     Awaitility.await()
-                            .atMost(FREEZE.multipliedBy(2))
+                            .atMost(Limits.HANG)
                             .until(() -> Instant.now().isAfter(thaw));
                 } finally {
                     cluster.thaw(machine);
@@ -264,7 +264,7 @@ final class PlannedWork {
         TreeMap<Integer, Integer> starts = new TreeMap<>();
         for (int machine : ThreeMachines.ALL) {
             SYSTEM_START
-                    .matcher(Files.readString(cluster.data(machine).resolve("logs/spg99.log")))
+                    .matcher(NodeLogs.read(cluster.data(machine)))
                     .results()
                     .forEach(start -> starts.put(Integer.parseInt(start.group(1)), machine));
         }

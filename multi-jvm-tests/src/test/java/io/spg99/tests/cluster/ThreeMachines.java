@@ -58,7 +58,6 @@ final class ThreeMachines implements AutoCloseable {
 
     private static final int STORAGE = 7;
     private static final String START = "spg99 node --config node.conf";
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(200);
     private static final Duration CLIENTS_PAUSE = Duration.ofMillis(50);
 
@@ -356,7 +355,7 @@ final class ThreeMachines implements AutoCloseable {
         // Otherwise the node would see its launcher end, and begin an orderly stop.
         machines.freeze(machine);
         machines.kill(machine);
-        Program.end(node(machine), STOP_LIMIT);
+        Program.end(node(machine), Limits.HANG);
     }
 
     void killAll() throws IOException {

@@ -25,7 +25,6 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -611,7 +610,7 @@ class ConsolePagesIT {
                 .awaitDatabase(
                         "demo",
                         "shop",
-                        Duration.ofMinutes(2),
+                        Limits.HANG,
                         view -> view.path("live_bytes").asLong() > 100_000);
         shop.sql("CREATE USER leaver PASSWORD 'leaked-password'");
         shop.sql("DELETE FROM " + NASTY_NAME);

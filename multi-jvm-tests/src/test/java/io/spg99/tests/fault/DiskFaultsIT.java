@@ -184,7 +184,7 @@ class DiskFaultsIT {
                 AtomicInteger acknowledged = new AtomicInteger();
                 Awaitility.await("nothing is acknowledged")
                         .during(Duration.ofSeconds(Rounds.of(2, 20)))
-                        .atMost(Duration.ofSeconds(60))
+                        .atMost(Limits.HANG)
                         .until(() -> {
                             int now = ledger.acknowledged();
                             return acknowledged.getAndSet(now) == now;

@@ -203,7 +203,7 @@ class JournalLossIT {
         long frozen = postmaster();
         ProcessSignal.STOP.send(frozen);
         Awaitility.await("another one serves")
-                .atMost(Duration.ofMinutes(2))
+                .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(200))
                 .ignoreExceptionsInstanceOf(IllegalStateException.class)
                 .until(() -> postmaster() != frozen);

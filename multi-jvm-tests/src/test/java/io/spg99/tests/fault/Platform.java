@@ -2,21 +2,22 @@ package io.spg99.tests.fault;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.tests.Limits;
+import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
 import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,7 +30,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import java.util.zip.GZIPInputStream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +81,7 @@ final class Platform implements AutoCloseable {
                     .until(() -> Files.exists(platform.data.resolve("pki").resolve("ca.crt")));
             platform.startSafekeepers();
             platform.dev = DevProcess.ready(launched, platform.data);
+            platform.awaitHealth();
             return platform;
         } catch (Exception | Error e) {
             platform.close();
@@ -88,7 +89,12 @@ final class Platform implements AutoCloseable {
         }
     }
 
-    private Path settingsFile() {
+    /** It is deleted with the platform. */
+    Path directory() {
+        return directory;
+    }
+
+    Path settingsFile() {
         return directory.resolve("settings.conf");
     }
 
@@ -258,8 +264,23 @@ final class Platform implements AutoCloseable {
             safekeeper.thaw();
         }
         startSafekeepers();
+        awaitHealth();
         databases.forEach(TestDatabase::delete);
         databases.clear();
+    }
+
+    /** A process is ready before {@code dev} has seen it, and {@code dev} is ready as soon as two Safekeepers are. */
+    void awaitHealth() {
+        Awaitility.await("the platform is healthy")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .ignoreExceptionsInstanceOf(UncheckedIOException.class)
+                .untilAsserted(() -> {
+                    String seen = dev().api().safekeepers();
+                    assertTrue(seen.startsWith("3 of 3 Safekeepers reachable"), seen);
+                    ApiClient.Answer tenants = dev().api().get("/v2/tenants");
+                    assertEquals(200, tenants.status(), tenants::toString);
+                });
     }
 
     /** Before that, one whose disk is lost would wait for what may have been on it. */
@@ -320,23 +341,13 @@ final class Platform implements AutoCloseable {
         return segments;
     }
 
-    /** The log of {@code dev} with the files of earlier days, so that a position in it stays valid at midnight. */
+    /** The log of {@code dev}. */
     String log() throws IOException {
-        StringBuilder text = new StringBuilder();
-        try (Stream<Path> files = Files.list(data.resolve("logs"))) {
-            for (Path file : files.filter(file -> file.toString().endsWith(".log.gz"))
-                    .sorted()
-                    .toList()) {
-                try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
-                    text.append(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-                }
-            }
-        }
-        return text + Files.readString(data.resolve("logs").resolve("spg99.log"));
+        return NodeLogs.read(data);
     }
 
     String log(String id) throws IOException {
-        return Files.readString(safekeeperDirectory(id).resolve("logs").resolve("spg99.log"));
+        return NodeLogs.read(safekeeperDirectory(id));
     }
 
     /** A new tenant with one database, awake. */

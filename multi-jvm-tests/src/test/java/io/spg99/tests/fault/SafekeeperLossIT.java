@@ -128,7 +128,7 @@ class SafekeeperLossIT {
         Awaitility.await("commits wait, none is acknowledged")
                 .pollInterval(Duration.ofMillis(100))
                 .during(how)
-                .atMost(how.plusSeconds(10))
+                .atMost(how.plus(Limits.HANG))
                 .until(() -> {
                     int now = ledger.acknowledged();
                     return last.getAndSet(now) == now;

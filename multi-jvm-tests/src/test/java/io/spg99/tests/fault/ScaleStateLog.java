@@ -1,5 +1,6 @@
 package io.spg99.tests.fault;
 
+import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -16,8 +17,6 @@ import org.awaitility.Awaitility;
  */
 final class ScaleStateLog implements AutoCloseable {
 
-    private static final Duration LIMIT = Duration.ofSeconds(60);
-
     private final RandomAccessFile log;
     private final Pattern step;
     private String state = "STEADY";
@@ -32,7 +31,7 @@ final class ScaleStateLog implements AutoCloseable {
     /** Reads on until the database has come to {@code wanted}. */
     void await(String wanted) {
         Awaitility.await("scale_state " + wanted)
-                .atMost(LIMIT)
+                .atMost(Limits.HANG)
                 .pollInSameThread()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(1))

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -118,7 +119,7 @@ class SystemDiskIT {
                 cluster.jdbcUrl("app", MachineCluster.GATEWAY),
                 tenant.path("pg_user").asText(),
                 tenant.path("pg_password").asText())) {
-            assertEquals(true, connection.isValid(10));
+            assertEquals(true, connection.isValid(Limits.HANG_SECONDS));
         }
     }
 }

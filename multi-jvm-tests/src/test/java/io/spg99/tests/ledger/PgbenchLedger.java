@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.tests.Limits;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.sql.Connection;
@@ -29,7 +30,6 @@ public final class PgbenchLedger {
 
     private static final Pattern PROCESSED =
             Pattern.compile("(?m)^number of transactions actually processed: ([0-9]+)");
-    private static final Duration GRACE = Duration.ofMinutes(1);
     private static final int CLIENTS = 2;
     private static final int A_SECOND = 50;
 
@@ -55,12 +55,12 @@ public final class PgbenchLedger {
         }
         Map<String, String> environment = new HashMap<>(server);
         environment.put("PATH", System.getenv().getOrDefault("PATH", "/usr/bin:/bin"));
-        Programs.run(List.of("pgbench", "--initialize", "--quiet"), environment, "", GRACE);
+        Programs.run(List.of("pgbench", "--initialize", "--quiet"), environment, "", Limits.HANG);
         List<String> command = List.of(
                 "pgbench", "--no-vacuum", "--client=" + CLIENTS, "--rate=" + A_SECOND, "--time=" + length.toSeconds());
         return Optional.of(new PgbenchLedger(Blocking.run(
                 task -> Thread.ofVirtual().start(task),
-                () -> Programs.run(command, environment, "", length.plus(GRACE)))));
+                () -> Programs.run(command, environment, "", length.plus(Limits.HANG)))));
     }
 
     /** Waits for its end. */

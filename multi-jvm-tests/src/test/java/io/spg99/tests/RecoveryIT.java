@@ -94,6 +94,7 @@ class RecoveryIT {
         return LiveTree.paths(data.resolve("objects")).stream().sorted().toList();
     }
 
+    /** Two masked branches take part, so that they need no recovery of their own. The first kill is for them. */
     @Test
     void givenOnlyTheBucketAndTheKeys_whenRecovered_thenEverythingIsThereButTheLastSeconds() throws Exception {
         Path copy = directory.resolve("second");
@@ -107,6 +108,11 @@ class RecoveryIT {
         String password;
         Path settings = Files.writeString(directory.resolve("dev.conf"), EAGER_COLLECTION);
         try (DevProcess dev = DevProcess.start(data, "--config", settings.toString())) {
+            InterruptedMasking.begin(dev);
+            dev.kill();
+        }
+        try (DevProcess dev = DevProcess.start(data, "--config", settings.toString())) {
+            InterruptedMasking.checkAfterKill(dev);
             password = dev.password();
             authority = Files.readString(Path.of(dev.get("gateway_ca")));
             create(dev, "/v2/tenants", "{\"name\":\"acme\"}");
@@ -206,6 +212,7 @@ class RecoveryIT {
                             data.resolve("objects/system/%1$s/deferred/000000001/%1$s".formatted(platform()))));
             assertEquals(200, dev.api().post(DATABASES + "/gone/undelete", "").status());
             assertEquals("6", sql(dev, "gone", "SELECT x FROM t"));
+            InterruptedMasking.checkAfterRecovery(dev);
             if (!Rounds.all()) {
                 return;
             }

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Two Safekeeper groups of real processes. The tests share one platform, and the last one destroys the second group. */
+/**
+ * Two Safekeeper groups of real processes. The tests share one platform, and each can run alone. The last two destroy
+ * the second group and replace the first one.
+ */
 @Slow
 @Isolated
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -421,6 +424,17 @@ class GroupsIT {
         for (String id : Platform.SECOND_GROUP) {
             platform.safekeeper(id).close();
             FileTree.delete(platform.safekeeperDirectory(id));
+        }
+    }
+
+    @Test
+    @Order(5)
+    void givenDatabasesThatSleep_whenEachSafekeeperIsReplacedInTurn_thenAllWakeWithWhatTheyHad() throws Exception {
+        // The test before this one has killed one of them.
+        platform.startSafekeepers();
+        platform.awaitHealth();
+        try (ReplacedSafekeepers safekeepers = new ReplacedSafekeepers(platform)) {
+            safekeepers.replaceEachInTurn();
         }
     }
 }

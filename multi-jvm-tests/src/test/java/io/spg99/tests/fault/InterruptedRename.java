@@ -4,43 +4,38 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.cluster.recovery.Recoveries;
-import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.WriterAgent;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** A node dies after the catalog has committed a rename, and before the database's actor has heard of it. */
-@Slow
-@ExtendWith(SharedPlatform.class)
-@ResourceLock(SharedPlatform.LOCK)
-class InterruptedRenameIT {
+record InterruptedRename(TestDatabase app, String before) {
 
     private static final String ROWS = "SELECT count(*) FROM item WHERE current_database() = '%s'";
 
-    @Test
-    void givenAKillDuringARename_thenOnlyTheNewNameExistsAndTheEarlierHistoryIsUsable(Platform platform)
-            throws Exception {
+    static InterruptedRename prepare(Platform platform) throws Exception {
         TestDatabase app = platform.createDatabase();
         app.execute("CREATE TABLE item AS SELECT 1 AS id");
         String before = app.history().path("latest_lsn").asText();
         app.execute("INSERT INTO item VALUES (2)");
+        return new InterruptedRename(app, before);
+    }
 
-        try (Connection system = WriterAgent.ofSystem(platform.dev()).connect(Recoveries.DATABASE_NAME);
+    /** Changes the name in the catalog only, so the actor does not hear of it. */
+    void commit() throws Exception {
+        try (Connection system = WriterAgent.ofSystem(app.platform().dev()).connect(Recoveries.DATABASE_NAME);
                 PreparedStatement rename = system.prepareStatement("""
                         UPDATE catalog.database SET name = 'shop', spec = jsonb_set(spec, '{name}', '"shop"')
                         WHERE id = ?""")) {
             rename.setString(1, app.id());
             assertEquals(1, rename.executeUpdate());
         }
-        platform.killDev();
-        platform.startDev();
+    }
 
-        TestDatabase shop =
-                new TestDatabase(platform, app.tenant(), "shop", app.id(), app.timeline(), app.user(), app.password());
+    void assertOnlyTheNewNameExistsAndTheEarlierHistoryIsUsable() throws SQLException {
+        TestDatabase shop = new TestDatabase(
+                app.platform(), app.tenant(), "shop", app.id(), app.timeline(), app.user(), app.password());
         shop.await(json -> json.path("name").asText().equals("shop"));
         assertEquals(2, shop.number(ROWS.formatted("shop")));
         assertEquals("3D000", assertThrows(SQLException.class, app::connect).getSQLState());

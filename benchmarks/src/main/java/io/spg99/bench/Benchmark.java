@@ -1,22 +1,16 @@
 package io.spg99.bench;
 
-import io.spg99.storage.file.FileTree;
-import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
 import java.nio.file.Path;
 
-/** A benchmark in a directory of its own, which is gone afterwards. */
+/** A benchmark in a directory of its own, which is gone afterwards. It needs a JVM of its own; see {@link Workspace}. */
 abstract class Benchmark implements Runnable {
 
     @Override
     public final void run() {
         checkOptions();
-        try {
-            Path directory = DevProcess.temporaryDirectory();
-            try {
-                measure(directory);
-            } finally {
-                FileTree.delete(directory);
-            }
+        try (Workspace workspace = Workspace.open(this::removeLeftovers)) {
+            measure(workspace.directory());
         } catch (Exception e) {
             throw new IllegalStateException("the benchmark failed: " + e, e);
         }
@@ -24,6 +18,9 @@ abstract class Benchmark implements Runnable {
 
     /** Throws picocli's {@code ParameterException} if an option has a value that cannot be measured. */
     void checkOptions() {}
+
+    /** Removes what was made outside the directory. It is called when all processes have ended, also after a signal. */
+    void removeLeftovers() throws IOException {}
 
     /** Everything that is written lies in {@code directory}; what was started has ended. */
     abstract void measure(Path directory) throws Exception;

@@ -34,8 +34,6 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class BranchBench extends Benchmark {
 
-    private static final int SMALL_MEGABYTES = 10;
-
     private enum Row {
         SLEEPING,
         BUSY,
@@ -59,9 +57,14 @@ final class BranchBench extends Benchmark {
     @Option(
             names = "--size",
             defaultValue = "150MB",
-            description =
-                    "Size of the large database, such as 5GB (default: ${DEFAULT-VALUE}). The small one has 10MB.")
+            description = "Size of the large database, such as 5GB (default: ${DEFAULT-VALUE}).")
     private String size;
+
+    @Option(
+            names = "--small-size",
+            defaultValue = "10MB",
+            description = "Size of the small database (default: ${DEFAULT-VALUE}).")
+    private String smallSize;
 
     @Option(
             names = "--rows",
@@ -87,6 +90,12 @@ final class BranchBench extends Benchmark {
     private int clients;
 
     @Option(
+            names = "--think-time",
+            defaultValue = "0",
+            description = "Milliseconds that a client waits after each commit (default: ${DEFAULT-VALUE}).")
+    private int thinkMillis;
+
+    @Option(
             names = "--seconds",
             defaultValue = "1",
             description = "Length of the load before each branch or restore (default: ${DEFAULT-VALUE}).")
@@ -97,6 +106,12 @@ final class BranchBench extends Benchmark {
             defaultValue = "100",
             description = "Branches of the row storage (default: ${DEFAULT-VALUE}).")
     private int branches;
+
+    @Option(
+            names = "--together",
+            defaultValue = "20",
+            description = "Branches of the row twenty (default: ${DEFAULT-VALUE}).")
+    private int together;
 
     @Option(
             names = "--delay",
@@ -128,17 +143,28 @@ final class BranchBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (rounds < 1 || clients < 1 || seconds < 1 || branches < 1 || delayMillis < 0) {
+        if (rounds < 1
+                || clients < 1
+                || seconds < 1
+                || branches < 1
+                || together < 1
+                || delayMillis < 0
+                || thinkMillis < 0) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--rounds, --clients, --seconds and --branches must be at least 1, and --delay at least 0.");
+                    "--rounds, --clients, --seconds, --branches and --together must be at least 1, and --delay and --think-time at least 0.");
         }
         if (rows.contains(Row.STORAGE) && !stores.contains(Store.DIRECTORY)) {
             throw new ParameterException(
                     spec.commandLine(),
                     "The row storage is measured in the directory: add that to --stores, or choose other --rows.");
         }
+        smallMegabytes();
         largeMegabytes();
+    }
+
+    private int smallMegabytes() {
+        return PgBenchTables.megabytes(spec, smallSize);
     }
 
     private int largeMegabytes() {
@@ -187,7 +213,7 @@ final class BranchBench extends Benchmark {
         }
         List<Contest> contests = new ArrayList<>();
         List<Integer> sizes = comparesCopies()
-                ? Stream.of(SMALL_MEGABYTES, largeMegabytes()).distinct().toList()
+                ? Stream.of(smallMegabytes(), largeMegabytes()).distinct().toList()
                 : List.of(largeMegabytes());
         for (int megabytes : sizes) {
             contests.add(contest(directory, megabytes));
@@ -234,7 +260,8 @@ final class BranchBench extends Benchmark {
     }
 
     private void measure(List<Contest> contests) throws Exception {
-        BranchWork work = new BranchWork(rounds, clients, Duration.ofSeconds(seconds));
+        BranchWork work = new BranchWork(
+                rounds, new TpcbClients.Load(clients, Duration.ofMillis(thinkMillis)), Duration.ofSeconds(seconds));
         for (Row row : List.of(Row.SLEEPING, Row.BUSY)) {
             for (Contest contest : rows.contains(row) ? contests : List.<Contest>of()) {
                 System.out.printf(
@@ -246,10 +273,10 @@ final class BranchBench extends Benchmark {
         Contest large = contests.getLast();
         for (boolean busy : rows.contains(Row.TWENTY) ? List.of(false, true) : List.<Boolean>of()) {
             System.out.printf(
-                    "twenty branches of one moment at once, %s parent of %d MB%n",
-                    busy ? "busy" : "sleeping", large.megabytes());
+                    "%d branches of one moment at once, %s parent of %d MB%n",
+                    together, busy ? "busy" : "sleeping", large.megabytes());
             for (Map.Entry<Store, PlatformParent> parent : large.onPlatforms().entrySet()) {
-                work.twenty(parent.getKey().label(), parent.getValue(), busy);
+                work.together(parent.getKey().label(), parent.getValue(), together, busy);
             }
         }
         if (rows.contains(Row.RESTORE)) {

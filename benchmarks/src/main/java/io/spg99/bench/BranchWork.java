@@ -25,7 +25,7 @@ import java.util.function.Function;
  *
  * @param lead how long the clients run before each request
  */
-record BranchWork(int rounds, int clients, Duration lead) {
+record BranchWork(int rounds, TpcbClients.Load clients, Duration lead) {
 
     /** The name of the baseline among the parents. */
     static final String STOCK = "pg_basebackup";
@@ -47,27 +47,27 @@ record BranchWork(int rounds, int clients, Duration lead) {
                 name, samples.medianMillis(), samples.percentileMillis(100), samples.medianMillis() / stock));
     }
 
-    /** Compares twenty branches of one moment with a single one. */
-    void twenty(String name, PlatformParent parent, boolean busy) throws Exception {
+    /** Compares several branches of one moment with a single one. */
+    void together(String name, PlatformParent parent, int count, boolean busy) throws Exception {
         List<PlatformParent.Batch> single = new ArrayList<>();
-        List<PlatformParent.Batch> twenty = new ArrayList<>();
+        List<PlatformParent.Batch> several = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
             single.add(measure(parent, busy, () -> parent.branchTogether(1)));
-            twenty.add(measure(parent, busy, () -> parent.branchTogether(20)));
+            several.add(measure(parent, busy, () -> parent.branchTogether(count)));
         }
         System.out.printf(
                 "  %-14s created: %s; with a row from each: %s%n",
                 name,
-                compare(single, twenty, PlatformParent.Batch::created),
-                compare(single, twenty, PlatformParent.Batch::read));
+                compare(single, several, PlatformParent.Batch::created),
+                compare(single, several, PlatformParent.Batch::read));
     }
 
-    private static <T> String compare(List<T> single, List<T> twenty, Function<T, Duration> time) {
+    private static <T> String compare(List<T> single, List<T> several, Function<T, Duration> time) {
         Samples one = new Samples();
         Samples all = new Samples();
         single.stream().map(time).forEach(one::add);
-        twenty.stream().map(time).forEach(all::add);
-        return "one %.0f ms, twenty %.0f ms, ratio %.2f"
+        several.stream().map(time).forEach(all::add);
+        return "one %.0f ms, all %.0f ms, ratio %.2f"
                 .formatted(one.medianMillis(), all.medianMillis(), all.medianMillis() / one.medianMillis());
     }
 

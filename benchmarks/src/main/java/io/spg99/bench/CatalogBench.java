@@ -49,6 +49,12 @@ final class CatalogBench extends Benchmark {
     @Option(names = "--starts", defaultValue = "5", description = "Starts of each (default: ${DEFAULT-VALUE}).")
     private int starts;
 
+    @Option(
+            names = "--warm-up-starts",
+            defaultValue = "1",
+            description = "Starts before those, which do not count (default: ${DEFAULT-VALUE}).")
+    private int warmUpStarts;
+
     /** One platform. */
     private final class Platform implements AutoCloseable {
 
@@ -153,7 +159,7 @@ final class CatalogBench extends Benchmark {
                 memory.add(platform.megabytes());
             }
             both.forEach(Platform::close);
-            for (int round = -1; round < starts; round++) {
+            for (int round = -warmUpStarts; round < starts; round++) {
                 for (Platform platform : both) {
                     platform.startAgain(round >= 0);
                 }
@@ -168,6 +174,6 @@ final class CatalogBench extends Benchmark {
     }
 
     private static void print(String what, double few, double many) {
-        System.out.printf("%-40s %10.1f %10.1f %7.2f%n", what, few, many, many / few);
+        System.out.printf("%-40s %10.1f %10.1f %7s%n", what, few, many, Ratio.text(many, few));
     }
 }

@@ -1,6 +1,5 @@
 package io.spg99.bench;
 
-import io.spg99.storage.postgres.Programs;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
@@ -46,7 +45,7 @@ final class ColdStartBench extends Benchmark {
     /** Enough for the server that waits for the next start to be there. */
     private static final long WARM_UP_PAUSE_MILLIS = 1100;
 
-    private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+    private static final Duration STOP_LIMIT = Duration.ofMinutes(2);
     private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(10);
 
     @Option(
@@ -200,10 +199,7 @@ final class ColdStartBench extends Benchmark {
                     Statement statement = connection.createStatement();
                     ResultSet row = statement.executeQuery("SELECT pg_backend_pid()")) {
                 row.next();
-                Path directory = PostgresProcesses.workingDirectory(row.getLong(1));
-                String kilobytes = Programs.run(
-                        List.of("du", "-sk", directory.toString()), Map.of("PATH", "/usr/bin:/bin"), "", STOP_LIMIT);
-                disk = Long.parseLong(kilobytes.split("\\s", 2)[0]) * 1024;
+                disk = DiskUsage.bytes(PostgresProcesses.workingDirectory(row.getLong(1)));
             }
         }
     }

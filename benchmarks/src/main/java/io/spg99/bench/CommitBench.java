@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.storage.socket.SocketSecret;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
@@ -53,10 +54,7 @@ final class CommitBench extends Benchmark {
     @Option(names = "--rounds", defaultValue = "5", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "6",
-            description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", defaultValue = "6", description = PgBench.SECONDS_HELP)
     private int seconds;
 
     @Option(names = "--scale", defaultValue = "20", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
@@ -192,7 +190,7 @@ final class CommitBench extends Benchmark {
                 "PGSSLMODE", "require");
     }
 
-    /** The compute's own socket, which its system user may use as the tenant. */
+    /** The compute's own socket, with the secret that only the platform can read. */
     private static Map<String, String> compute(DevProcess dev, Connection awake) throws SQLException, IOException {
         long postmaster;
         try (Statement statement = awake.createStatement();
@@ -205,8 +203,14 @@ final class CommitBench extends Benchmark {
         }
         List<String> file = Files.readAllLines(
                 PostgresProcesses.workingDirectory(postmaster).resolve("postmaster.pid"));
-        return Map.of(
-                "PGPORT", file.get(3), "PGHOST", file.get(4), "PGUSER", dev.user(), "PGDATABASE", dev.get("database"));
+        String port = file.get(3);
+        String sockets = file.get(4);
+        Map<String, String> login = new HashMap<>(gateway(dev));
+        login.put("PGHOST", sockets);
+        login.put("PGPORT", port);
+        login.put("PGPASSWORD", SocketSecret.of(Path.of(sockets, ".s.PGSQL." + port)));
+        login.remove("PGSSLMODE");
+        return login;
     }
 
     static Map<String, String> local(LocalPostgres server) {

@@ -52,8 +52,6 @@ final class ConsoleBench extends Benchmark {
             rows.observe(document, { childList: true, subtree: true });
             """;
 
-    private static final int PAINTS = 10;
-
     @Option(names = "--databases", defaultValue = "10000", description = "Databases (default: ${DEFAULT-VALUE}).")
     private int databases;
 
@@ -68,6 +66,12 @@ final class ConsoleBench extends Benchmark {
 
     @Option(names = "--rounds", defaultValue = "50", description = "Answers of each kind (default: ${DEFAULT-VALUE}).")
     private int rounds;
+
+    @Option(
+            names = "--paints",
+            defaultValue = "10",
+            description = "Times that the browser loads the list (default: ${DEFAULT-VALUE}).")
+    private int paints;
 
     @Override
     void measure(Path directory) throws Exception {
@@ -85,7 +89,8 @@ final class ConsoleBench extends Benchmark {
         answer(api, "its first page", LIST + "tenant");
         answer(api, "its last page", LIST + "tenant&offset=" + Math.max(0, databases - 50));
         answer(api, "by last use", LIST + "-last_used_at");
-        answer(api, "a part of a name", LIST + "tenant&search=db_0012");
+        // Without its last digit, a name matches up to ten databases.
+        answer(api, "a part of a name", LIST + "tenant&search=db_%04d".formatted(Math.min(12, (databases - 1) / 10)));
         answer(api, "a state", LIST + "tenant&state=stopped");
         System.out.println();
     }
@@ -116,7 +121,9 @@ final class ConsoleBench extends Benchmark {
             for (int i = 0; i < pages; i++) {
                 streams.add(api.follow());
                 boolean isList = i % 2 == 0;
-                String path = isList ? LIST + "tenant" : "/v2/tenants/tenant_000/dbs/db_%05d".formatted(i);
+                String path = isList
+                        ? LIST + "tenant"
+                        : "/v2/tenants/tenant_000/dbs/db_%05d".formatted(i % Math.min(databases, Fleet.OF_EACH));
                 long every = (isList ? LIST_REFRESH : DATABASE_REFRESH).toMillis();
                 asking.add(clock.scheduleAtFixedRate(
                         () -> api.get(path), every * i / pages, every, TimeUnit.MILLISECONDS));
@@ -157,12 +164,12 @@ final class ConsoleBench extends Benchmark {
             browser.command("Network.enable", Map.of());
             browser.command("Network.setCacheDisabled", Map.of("cacheDisabled", true));
             browser.command("Page.addScriptToEvaluateOnNewDocument", Map.of("source", NOTE_WHEN_SHOWN));
-            for (int round = 0; round < PAINTS; round++) {
+            for (int round = 0; round < paints; round++) {
                 browser.open("about:blank");
                 browser.open(dev.get("api_url"));
                 browser.see(".list td", "db_00000");
-                first.add(millis(browser, "performance.getEntriesByName('first-contentful-paint')[0].startTime"));
-                list.add(millis(browser, "listShown"));
+                first.add(millis(browser, "performance.getEntriesByName('first-contentful-paint')[0]?.startTime"));
+                list.add(millis(browser, "window.listShown"));
             }
         }
         System.out.printf(
@@ -172,7 +179,14 @@ final class ConsoleBench extends Benchmark {
         System.out.printf("%-44s %10.0f %10.0f%n", "the list", list.medianMillis(), list.percentileMillis(100));
     }
 
-    private static Duration millis(Browser browser, String script) {
-        return Duration.ofNanos((long) (browser.run("return " + script).asDouble() * 1e6));
+    /** The page sets these numbers a little after its rows exist. WebDriver waits for the promise. */
+    private static Duration millis(Browser browser, String number) {
+        String script = """
+                return new Promise(function look(done) {
+                  const millis = %s;
+                  millis === undefined ? setTimeout(look, 20, done) : done(millis);
+                });
+                """.formatted(number);
+        return Duration.ofNanos((long) (browser.run(script).asDouble() * 1e6));
     }
 }

@@ -129,6 +129,10 @@ final class Copies {
         return digits.substring(0, 8) + id.substring(8, id.length() - 8) + digits.substring(8);
     }
 
+    int count() {
+        return copies.size();
+    }
+
     Fleet.Member last() {
         return copies.getLast().member();
     }

@@ -31,7 +31,8 @@ final class CpuMeter implements AutoCloseable {
 
     static CpuMeter of(long pid) {
         CpuMeter meter = new CpuMeter(pid);
-        meter.clock.scheduleAtFixedRate(meter::read, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        meter.read();
+        meter.clock.scheduleAtFixedRate(meter::read, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         return meter;
     }
 
@@ -49,19 +50,27 @@ final class CpuMeter implements AutoCloseable {
     }
 
     /**
-     * CPU time per transaction, in microseconds, between the first and the last: what logins cost before is not in it.
+     * CPU time per transaction, in microseconds, between the first and the last: what logins cost before is not in it. If the
+     * transactions were too few for that, the whole run counts.
      *
      * @param ends of transactions, in microseconds since 1970, sorted
      */
     double microsPer(List<Long> ends) {
         NavigableMap<Long, Long> counted = readings.subMap(ends.getFirst(), true, ends.getLast(), true);
-        if (counted.size() < 2) {
-            throw new IllegalStateException("too few readings for " + ends.size() + " transactions");
+        long transactions = counted.isEmpty()
+                ? 0
+                : ends.stream()
+                        .filter(end -> end > counted.firstKey() && end <= counted.lastKey())
+                        .count();
+        if (transactions > 0) {
+            return micros(counted) / transactions;
         }
-        long from = counted.firstKey();
-        long to = counted.lastKey();
-        long transactions = ends.stream().filter(end -> end > from && end <= to).count();
-        return (counted.lastEntry().getValue() - counted.firstEntry().getValue()) * TICK_MICROS / transactions;
+        read();
+        return micros(readings) / ends.size();
+    }
+
+    private static double micros(NavigableMap<Long, Long> part) {
+        return (part.lastEntry().getValue() - part.firstEntry().getValue()) * TICK_MICROS;
     }
 
     @Override

@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +47,11 @@ final class CrashBench extends Benchmark {
     @Option(
             names = "--kill",
             defaultValue = "postmaster",
-            description = "Process to kill: postmaster, backend or walsender (default: ${DEFAULT-VALUE}).")
-    private Victim victim = Victim.POSTMASTER;
+            split = ",",
+            paramLabel = "PROCESS",
+            description =
+                    "Processes to kill, each for all rounds: postmaster, backend, walsender (default: ${DEFAULT-VALUE}).")
+    private List<Victim> victims = List.of();
 
     @Option(names = "--rounds", defaultValue = "7", description = "Crashes (default: ${DEFAULT-VALUE}).")
     private int rounds;
@@ -73,6 +77,13 @@ final class CrashBench extends Benchmark {
         System.out.println("filling");
         PgBench bench = load.fill("spg99", dev);
         commit(dev, "CREATE TABLE healed (generation int)");
+        for (Victim victim : victims) {
+            System.out.println("killing the " + victim.name().toLowerCase(Locale.ROOT));
+            crash(victim, dev, bench, directory);
+        }
+    }
+
+    private void crash(Victim victim, DevProcess dev, PgBench bench, Path directory) throws Exception {
         Samples healed = new Samples();
         for (int round = 0; round < rounds; round++) {
             Path logs = Files.createDirectory(directory.resolve("logs"));
@@ -81,7 +92,7 @@ final class CrashBench extends Benchmark {
             DemoStatus before = DemoStatus.of(dev);
             int generation = before.generation();
             Map<String, double[]> then = ColdStartBench.phases(dev.api());
-            ProcessHandle.of(victimPid(dev, before)).orElseThrow().destroyForcibly();
+            ProcessHandle.of(victimPid(victim, dev, before)).orElseThrow().destroyForcibly();
             Duration took = heal(dev, "INSERT INTO healed " + laterGeneration(generation));
             healed.add(took);
             System.out.printf(
@@ -104,7 +115,7 @@ final class CrashBench extends Benchmark {
                 healed.medianMillis() < MEDIAN_LIMIT.toMillis() ? "kept" : "NOT kept");
     }
 
-    private long victimPid(DevProcess dev, DemoStatus database) throws IOException, SQLException {
+    private static long victimPid(Victim victim, DevProcess dev, DemoStatus database) throws IOException, SQLException {
         String select = "SELECT pid FROM pg_stat_activity WHERE backend_type = ";
         return switch (victim) {
             case POSTMASTER -> PostgresProcesses.postmaster(dev.data(), database.id());

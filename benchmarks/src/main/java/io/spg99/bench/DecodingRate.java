@@ -14,15 +14,15 @@ import org.postgresql.replication.PGReplicationStream;
 /** Measures how long a consumer of pgoutput takes to catch up with a backlog of inserts. */
 final class DecodingRate {
 
-    static final int ROWS = 500_000;
-
     private static final int ROWS_PER_TRANSACTION = 500;
     private static final byte INSERT = 'I';
 
     private final String url;
+    private final int inserts;
     private final Properties login = new Properties();
 
-    DecodingRate(String url, String user, String password) {
+    DecodingRate(String url, String user, String password, int inserts) {
+        this.inserts = inserts;
         this.url = url;
         login.setProperty("user", user);
         login.setProperty("password", password);
@@ -36,9 +36,9 @@ final class DecodingRate {
             statement.execute("CREATE TABLE %s (id bigint, body text)".formatted(name));
             statement.execute("CREATE PUBLICATION %1$s FOR TABLE %1$s".formatted(name));
             statement.execute("SELECT pg_create_logical_replication_slot('%s', 'pgoutput')".formatted(name));
-            for (int row = 0; row < ROWS; row += ROWS_PER_TRANSACTION) {
+            for (int row = 0; row < inserts; row += ROWS_PER_TRANSACTION) {
                 statement.execute("INSERT INTO %s SELECT g, repeat(md5(g::text), 3) FROM generate_series(%d, %d) g"
-                        .formatted(name, row + 1, row + ROWS_PER_TRANSACTION));
+                        .formatted(name, row + 1, Math.min(inserts, row + ROWS_PER_TRANSACTION)));
             }
         }
     }
@@ -69,12 +69,12 @@ final class DecodingRate {
         }
     }
 
-    private static void awaitRows(PGReplicationStream stream) throws SQLException {
+    private void awaitRows(PGReplicationStream stream) throws SQLException {
         int rows = 0;
-        while (rows < ROWS) {
+        while (rows < inserts) {
             ByteBuffer message = stream.read();
             if (message == null) {
-                throw new IllegalStateException("the stream ended early: rows=" + rows + " expected=" + ROWS);
+                throw new IllegalStateException("the stream ended early: rows=" + rows + " expected=" + inserts);
             }
             if (message.get() == INSERT) {
                 rows++;

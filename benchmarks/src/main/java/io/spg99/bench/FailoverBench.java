@@ -12,8 +12,11 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,6 +41,19 @@ final class FailoverBench extends Benchmark {
 
     @Option(names = "--rounds", defaultValue = "5", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
     private int rounds;
+
+    @Option(
+            names = "--faults",
+            split = ",",
+            paramLabel = "FAULT",
+            description = "What happens to the machine: killed, cut, frozen (default: all).")
+    private Set<Fault> faults = EnumSet.allOf(Fault.class);
+
+    @Option(
+            names = "--set",
+            paramLabel = "SETTING=VALUE",
+            description = "A setting of all nodes, such as pekko.cluster.failure-detector.heartbeat-interval=1s.")
+    private List<String> settings = List.of();
 
     private enum Fault {
         KILLED("its power fails") {
@@ -98,18 +114,16 @@ final class FailoverBench extends Benchmark {
         System.out.println("starting eight nodes and PostgreSQL with a standby in " + directory);
         Map<Fault, Samples> ours = new EnumMap<>(Fault.class);
         Samples stock = new Samples();
-        try (MachineCluster cluster = MachineCluster.start(directory.resolve("cluster"), "");
+        try (MachineCluster cluster = MachineCluster.start(directory.resolve("cluster"), String.join("\n", settings));
                 StockPair pair = new StockPair(directory.resolve("stock"))) {
-            JsonNode tenant = cluster.api(1)
-                    .post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}")
-                    .body();
-            cluster.api(1).post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"" + DATABASE + "\"}");
+            JsonNode tenant = Fleet.created(cluster.api(1).post("/v2/tenants", "{\"name\": \"" + TENANT + "\"}"));
+            Fleet.created(cluster.api(1).post("/v2/tenants/" + TENANT + "/dbs", "{\"name\": \"" + DATABASE + "\"}"));
             Client client = new Client(
                     cluster.jdbcUrl(DATABASE, MachineCluster.GATEWAY),
                     tenant.path("pg_user").asText(),
                     tenant.path("pg_password").asText());
             for (int round = 1; round <= rounds; round++) {
-                for (Fault fault : Fault.values()) {
+                for (Fault fault : faults) {
                     Duration pause = lose(cluster, fault, client);
                     ours.computeIfAbsent(fault, kind -> new Samples()).add(pause);
                     Duration other = pair.promote();
@@ -130,8 +144,14 @@ final class FailoverBench extends Benchmark {
         System.out.printf("%-20s %10.0f %10.0f%n", "stock, by hand", stock.medianMillis(), stock.percentileMillis(100));
     }
 
+    @Override
+    void removeLeftovers() {
+        MachineCluster.removeNetwork();
+    }
+
     private static Duration lose(MachineCluster cluster, Fault fault, Client client) throws Exception {
-        client.commit();
+        // The end of the previous fault may have broken the client's connection.
+        client.pause(() -> {});
         int machine = cluster.writersMachine(1, TENANT, DATABASE);
         Duration pause = client.pause(() -> fault.strike(cluster.machines(), machine));
         fault.end(cluster, machine);

@@ -37,7 +37,7 @@ final class GatewayBench extends Benchmark {
     static final String USER = "local";
     static final String PASSWORD = "of-the-bench";
     private static final int SERVER_CONNECTIONS = 20;
-    private static final Duration START_LIMIT = Duration.ofSeconds(60);
+    private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
     /** One shape of load. */
     private enum Mode {
@@ -68,10 +68,7 @@ final class GatewayBench extends Benchmark {
     @Option(names = "--rounds", defaultValue = "2", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "4",
-            description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", defaultValue = "4", description = PgBench.SECONDS_HELP)
     private int seconds;
 
     @Option(names = "--scale", defaultValue = "10", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
@@ -217,24 +214,26 @@ final class GatewayBench extends Benchmark {
                 "p50 ms",
                 "p99 ms",
                 "CPU us/tx");
-        results.forEach((name, runs) -> print(name, numbers(runs)));
+        peers.forEach(peer -> print(peer, numbers(results.getOrDefault(peer.name(), List.of()))));
         List<Measured> bouncer = results.get("PgBouncer");
         List<Measured> gateway = results.get("Gateway");
         if (bouncer != null && gateway != null) {
             double[] of = numbers(bouncer);
-            double[] ratio = numbers(gateway);
-            for (int i = 0; i < ratio.length; i++) {
-                ratio[i] /= of[i];
-            }
+            double[] ours = numbers(gateway);
             System.out.printf(
-                    "%-12s %9.2f %9.2f %9.2f %12.2f%n", "to PgBouncer", ratio[0], ratio[1], ratio[2], ratio[3]);
+                    "%-12s %9.2f %9.2f %9.2f %12s%n",
+                    "to PgBouncer", ours[0] / of[0], ours[1] / of[1], ours[2] / of[2], Ratio.text(ours[3], of[3]));
         }
     }
 
-    private static void print(String name, double[] numbers) {
+    private static void print(Peer peer, double[] numbers) {
         System.out.printf(
                 "%-12s %9.0f %9.3f %9.3f %12s%n",
-                name, numbers[0], numbers[1], numbers[2], numbers[3] == 0 ? "" : "%.1f".formatted(numbers[3]));
+                peer.name(),
+                numbers[0],
+                numbers[1],
+                numbers[2],
+                peer.pid().isEmpty() ? "" : "%.1f".formatted(numbers[3]));
     }
 
     private static double[] numbers(List<Measured> runs) {

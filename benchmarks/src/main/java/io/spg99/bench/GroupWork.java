@@ -92,9 +92,9 @@ record GroupWork(int rounds, Duration length) {
     private static String insertUntil(DevProcess dev, String database, long end) throws IOException {
         try (Connection connection = connect(dev, database);
                 Statement statement = connection.createStatement()) {
-            while (System.nanoTime() - end < 0) {
+            do {
                 statement.execute(INSERT);
-            }
+            } while (System.nanoTime() - end < 0);
             return database;
         } catch (SQLException e) {
             throw new IOException("a client has failed: database=" + database, e);
@@ -115,14 +115,14 @@ record GroupWork(int rounds, Duration length) {
     }
 
     /** Compares the longest pause of the clients during a move with that in the time before it. */
-    void move(Path data, int megabytes, int clients) throws Exception {
+    void move(Path data, int megabytes, TpcbClients.Load clients) throws Exception {
         try (GroupPlatform platform = new GroupPlatform(data)) {
             platform.addGroup(2);
             platform.awaitGroups();
             PlatformParent database = new PlatformParent(platform.dev(), PgBenchTables.accounts(megabytes));
             database.fill();
             database.rest();
-            System.out.printf("move of %d MB to the other group under %d clients%n", megabytes, clients);
+            System.out.printf("move of %d MB to the other group under %d clients%n", megabytes, clients.count());
             Samples pauses = new Samples();
             Samples before = new Samples();
             Samples requests = new Samples();

@@ -16,7 +16,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -35,19 +34,19 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 final class HandoffBench extends Benchmark {
 
-    private static final Duration SCALE_LIMIT = Duration.ofSeconds(60);
+    private static final Duration SCALE_LIMIT = Duration.ofMinutes(2);
 
     /** What a handoff takes at most as a rule, in seconds. */
     private static final int EACH = 4;
-
-    /** Seconds between two stops. */
-    private static final int RESTED = 5;
 
     @Option(names = "--handoffs", defaultValue = "20", description = "Handoffs (default: ${DEFAULT-VALUE}).")
     private int handoffs;
 
     @Option(names = "--restarts", defaultValue = "5", description = "Stops and starts (default: ${DEFAULT-VALUE}).")
     private int restarts;
+
+    @Option(names = "--rest", defaultValue = "5", description = "Seconds before each stop (default: ${DEFAULT-VALUE}).")
+    private int restSeconds;
 
     @Option(
             names = "--seconds",
@@ -61,6 +60,12 @@ final class HandoffBench extends Benchmark {
 
     @Option(names = "--clients", defaultValue = "32", description = "Clients (default: ${DEFAULT-VALUE}).")
     private int clients;
+
+    @Option(
+            names = "--rate",
+            defaultValue = "0",
+            description = "Transactions a second of all clients, or 0 for no limit (default: ${DEFAULT-VALUE}).")
+    private int rate;
 
     @Option(
             names = "--profiles",
@@ -81,14 +86,16 @@ final class HandoffBench extends Benchmark {
     }
 
     private void measure(DevProcess dev, Path directory) throws Exception {
-        PgBench bench = new PgBench("spg99", gateway(dev));
+        PgBench bench = new PgBench("spg99", CommitBench.gateway(dev));
         System.out.println("filling");
         bench.fill(scale);
         Path logs = Files.createDirectory(directory.resolve("logs"));
         Duration length = Duration.ofSeconds((handoffs + 1L) * (seconds + EACH));
+        List<String> options =
+                rate == 0 ? List.of("--protocol=prepared") : List.of("--protocol=prepared", "--rate=" + rate);
         CompletableFuture<String> running = CompletableFuture.supplyAsync(() -> {
             try {
-                return bench.log(clients, length, List.of("--protocol=prepared"), logs);
+                return bench.log(clients, length, options, logs);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -100,12 +107,12 @@ final class HandoffBench extends Benchmark {
             scaled.add(scale(dev, profile));
             TimeUnit.SECONDS.sleep(seconds);
         }
-        String output = running.get(length.toSeconds() + 60, TimeUnit.SECONDS);
+        String output = running.get();
         long[] commits = commits(logs);
         FileTree.delete(logs);
         Samples stops = new Samples();
         for (int i = 0; i < restarts; i++) {
-            TimeUnit.SECONDS.sleep(RESTED);
+            TimeUnit.SECONDS.sleep(restSeconds);
             stops.add(restart(dev));
         }
         report(commits, scaled, stops);
@@ -141,16 +148,6 @@ final class HandoffBench extends Benchmark {
 
     private static String path(DevProcess dev) {
         return "/v2/tenants/" + dev.get("tenant") + "/dbs/" + dev.get("database");
-    }
-
-    private static Map<String, String> gateway(DevProcess dev) {
-        return Map.of(
-                "PGHOST", dev.get("gateway_host"),
-                "PGPORT", dev.get("gateway_port"),
-                "PGUSER", dev.user(),
-                "PGPASSWORD", dev.password(),
-                "PGDATABASE", dev.get("database"),
-                "PGSSLMODE", "require");
     }
 
     /** When transactions ended, in microseconds since 1970, in order: a line per transaction, fifth and sixth word. */

@@ -99,14 +99,14 @@ final class HeavyWork {
         Cost base = cost(stock, step);
         Cost cost = cost(ours, step);
         System.out.printf(
-                "%s: stock %.1f s, SPG99 %.1f s, ratio %.2f; CPU %.1f s and %.1f s, ratio %.2f%n",
+                "%s: stock %.1f s, SPG99 %.1f s, ratio %.2f; CPU %.1f s and %.1f s, ratio %s%n",
                 name,
                 base.seconds(),
                 cost.seconds(),
                 cost.seconds() / base.seconds(),
                 base.cpuSeconds(),
                 cost.cpuSeconds(),
-                cost.cpuSeconds() / base.cpuSeconds());
+                Ratio.text(cost.cpuSeconds(), base.cpuSeconds()));
     }
 
     private static Cost cost(Side side, Step step) throws Exception {

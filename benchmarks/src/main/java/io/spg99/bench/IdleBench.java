@@ -187,6 +187,6 @@ final class IdleBench extends Benchmark {
         System.out.printf("%-38s %10.1f%n", "the platform's process", platform * 100);
         System.out.printf("%-38s %10.1f %10.1f%n", "its databases' servers", servers * 100, ours / databases);
         System.out.printf("%-38s %10.1f %10.1f%n", "stock servers", stock * 100, stocks / databases);
-        System.out.printf("%-38s %10.2f %10.2f%n", "ratio", (platform + servers) / stock, ours / stocks);
+        System.out.printf("%-38s %10s %10.2f%n", "ratio", Ratio.text(platform + servers, stock), ours / stocks);
     }
 }

@@ -78,8 +78,8 @@ final class IdleNodes {
                     "%-12s %10.2f %10.2f %10.2f%n", sides.get(side).name(), process, servers, process + servers);
         }
         if (sides.size() > 1) {
-            double ratio = (percent.get(0) + percent.get(1)) / (percent.get(2) + percent.get(3));
-            System.out.printf("%-12s %32.2f%n", "ratio", ratio);
+            String ratio = Ratio.text(percent.get(0) + percent.get(1), percent.get(2) + percent.get(3));
+            System.out.printf("%-12s %32s%n", "ratio", ratio);
         }
         RequestTable table = RequestTable.begin("an idle cluster", to - from);
         sides.forEach(side -> table.row(side.name(), bucket.requests(side.prefix(), from, to)));

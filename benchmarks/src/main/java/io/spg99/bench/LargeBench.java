@@ -33,7 +33,6 @@ import picocli.CommandLine.Option;
 final class LargeBench extends Benchmark {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final int WARM_UP_ROUNDS = 4;
 
     /** No relation of the small database has this file number. */
     private static final int GENERATED = 2_000_000_000;
@@ -51,6 +50,12 @@ final class LargeBench extends Benchmark {
             defaultValue = "11",
             description = "Wakes of each database (default: ${DEFAULT-VALUE}).")
     private int rounds;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "4",
+            description = "Wakes before those, which do not count (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
 
     @Override
     void measure(Path directory) throws Exception {
@@ -79,7 +84,7 @@ final class LargeBench extends Benchmark {
     private void compare(DevProcess small, DevProcess large) throws Exception {
         Samples smallWakes = new Samples();
         Samples largeWakes = new Samples();
-        for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
+        for (int round = -warmUp; round < rounds; round++) {
             for (DevProcess dev : round % 2 == 0 ? List.of(small, large) : List.of(large, small)) {
                 Duration wake = wake(dev);
                 if (round >= 0) {

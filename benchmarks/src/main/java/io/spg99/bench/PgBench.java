@@ -18,11 +18,15 @@ import java.util.stream.Stream;
 /** The machine's {@code pgbench} against one server. */
 final class PgBench {
 
+    static final String SECONDS_HELP =
+            "Length of each run of pgbench (default: ${DEFAULT-VALUE}). With 0, each client runs one transaction.";
+
     private static final Pattern TPS = Pattern.compile("(?m)^tps = ([0-9.]+)");
     private static final Pattern FAILED = Pattern.compile("(?m)^number of failed transactions: ([0-9]+)");
+    private static final String NO_TRANSACTION = "number of transactions actually processed: 0\n";
 
     /** Beyond what was asked for: connecting, and the last transactions. */
-    private static final Duration GRACE = Duration.ofSeconds(60);
+    private static final Duration GRACE = Duration.ofMinutes(2);
 
     private static final Duration FILL_LIMIT = Duration.ofMinutes(20);
 
@@ -60,19 +64,22 @@ final class PgBench {
         run(List.of("--initialize", "--init-steps=" + steps), FILL_LIMIT);
     }
 
-    /** @param options which script, which protocol */
+    /**
+     * A duration of zero runs one transaction for each client. So does a run whose logins took all its time, because it
+     * would have no result.
+     *
+     * @param options which script, which protocol
+     */
     Result run(int clients, Duration duration, List<String> options) throws IOException {
         Path logs = Files.createTempDirectory("spg99-pgbench-");
         try {
-            List<String> arguments = new ArrayList<>(List.of(
-                    "--no-vacuum",
-                    "--client=" + clients,
-                    "--jobs=" + Math.min(clients, 2),
-                    "--time=" + duration.toSeconds(),
-                    "--log",
-                    "--log-prefix=" + logs.resolve("log")));
-            arguments.addAll(options);
-            String output = run(arguments, duration.plus(GRACE));
+            String output = log(clients, duration, options, logs);
+            if (!duration.isZero() && output.contains(NO_TRANSACTION)) {
+                System.out.printf(
+                        "%s: no transaction began in %d s, so one of each client is measured%n",
+                        name, duration.toSeconds());
+                output = log(clients, Duration.ZERO, options, logs);
+            }
             Matcher tps = TPS.matcher(output);
             Matcher failed = FAILED.matcher(output);
             if (!tps.find() || (failed.find() && !failed.group(1).equals("0"))) {
@@ -94,7 +101,7 @@ final class PgBench {
                 "--no-vacuum",
                 "--client=" + clients,
                 "--jobs=" + Math.min(clients, 2),
-                "--time=" + duration.toSeconds(),
+                duration.isZero() ? "--transactions=1" : "--time=" + duration.toSeconds(),
                 "--log",
                 "--log-prefix=" + logs.resolve("log")));
         arguments.addAll(options);

@@ -31,11 +31,12 @@ final class PgBenchTables {
 
     private PgBenchTables() {}
 
-    /** Reads the value of the option {@code --size}. */
+    /** Reads the value of an option such as {@code --size}. */
     static int megabytes(CommandSpec command, String size) {
         Matcher parts = SIZE.matcher(size);
         if (!parts.matches()) {
-            throw new ParameterException(command.commandLine(), "--size must be like 500MB or 5GB, and below 100GB.");
+            throw new ParameterException(
+                    command.commandLine(), "A size must be like 500MB or 5GB, and below 100GB: " + size);
         }
         return parts.group(1) == null ? Integer.parseInt(parts.group(2)) * 1000 : Integer.parseInt(parts.group(1));
     }

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 /** The machine's PgBouncer before a local PostgreSQL, in transaction mode. */
 final class PgBouncer implements AutoCloseable {
 
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)");
 
     /** The first that follows prepared statements in transaction mode. */

@@ -1,9 +1,6 @@
 package io.spg99.bench;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.Collection;
 
 /** What processes hold of the machine's memory: pages that several have count for each in part. */
@@ -30,13 +27,11 @@ final class ProcessMemory {
     }
 
     private static long kilobytes(long pid, String file, String field) throws IOException {
-        try {
-            return Files.readAllLines(Path.of("/proc/" + pid, file)).stream()
-                    .filter(line -> line.startsWith(field))
-                    .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                    .sum();
-        } catch (NoSuchFileException e) {
-            return 0;
-        }
+        return ProcessFiles.read(pid, file)
+                .orElse("")
+                .lines()
+                .filter(line -> line.startsWith(field))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                .sum();
     }
 }

@@ -2,14 +2,10 @@ package io.spg99.bench;
 
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /** What processes have used of the processors, in nanoseconds. */
 final class ProcessorTime {
@@ -75,26 +71,19 @@ final class ProcessorTime {
 
     /** To the nanosecond for those with one thread, as PostgreSQL's have: ticks would lose most of a short one. */
     static long own(long pid) throws IOException {
-        Path process = Path.of("/proc/" + pid);
-        try (Stream<Path> threads = Files.list(process.resolve("task"))) {
-            if (threads.count() == 1) {
-                return Long.parseLong(
-                        Files.readString(process.resolve("schedstat")).split(" ", 2)[0]);
-            }
-        } catch (NoSuchFileException e) {
-            return 0;
+        if (ProcessFiles.threads(pid).size() == 1) {
+            return ProcessFiles.read(pid, "schedstat")
+                    .map(text -> Long.parseLong(text.split(" ", 2)[0]))
+                    .orElse(0L);
         }
         return ticks(pid, UTIME) * TICK_NANOS;
     }
 
     /** This field and the next one; zero if the process is gone. */
     private static long ticks(long pid, int field) throws IOException {
-        try {
-            String text = Files.readString(Path.of("/proc/" + pid + "/stat"));
-            String[] all = text.substring(text.lastIndexOf(')') + 2).split(" ", -1);
-            return Long.parseLong(all[field]) + Long.parseLong(all[field + 1]);
-        } catch (NoSuchFileException e) {
-            return 0;
-        }
+        return ProcessFiles.read(pid, "stat")
+                .map(text -> text.substring(text.lastIndexOf(')') + 2).split(" ", -1))
+                .map(all -> Long.parseLong(all[field]) + Long.parseLong(all[field + 1]))
+                .orElse(0L);
     }
 }

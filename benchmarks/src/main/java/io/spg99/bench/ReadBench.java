@@ -55,10 +55,7 @@ final class ReadBench extends Benchmark {
     @Option(names = "--rounds", defaultValue = "5", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "5",
-            description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", defaultValue = "5", description = PgBench.SECONDS_HELP)
     private int seconds;
 
     @Option(names = "--clients", defaultValue = "8", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")

@@ -28,7 +28,6 @@ import picocli.CommandLine.Spec;
 final class ReadersBench extends Benchmark {
 
     private static final int CLIENTS = 4;
-    private static final int WAKES_PER_ROUND = 5;
 
     /** The node starts its next spare server in this time. */
     private static final Duration BETWEEN_WAKES = Duration.ofMillis(500);
@@ -67,10 +66,23 @@ final class ReadersBench extends Benchmark {
             description = "How long pgbench runs in a round of lag (default: ${DEFAULT-VALUE}).")
     private int seconds;
 
+    @Option(
+            names = "--wakes",
+            defaultValue = "5",
+            description = "Wakes of each kind in a round of wake (default: ${DEFAULT-VALUE}).")
+    private int wakes;
+
+    @Option(
+            names = "--inserts",
+            defaultValue = "500000",
+            description = "Rows in the backlog of decode (default: ${DEFAULT-VALUE}).")
+    private int inserts;
+
     @Override
     void checkOptions() {
-        if (rounds < 1 || seconds < 1) {
-            throw new ParameterException(spec.commandLine(), "--rounds and --seconds must be at least 1.");
+        if (rounds < 1 || seconds < 1 || wakes < 1 || inserts < 1) {
+            throw new ParameterException(
+                    spec.commandLine(), "--rounds, --seconds, --wakes and --inserts must be at least 1.");
         }
         PgBenchTables.megabytes(spec, size);
     }
@@ -149,8 +161,8 @@ final class ReadersBench extends Benchmark {
         Samples writers = new Samples();
         Samples replicas = new Samples();
         Samples both = new Samples();
-        for (int wake = 0; wake < (rounds + 1) * WAKES_PER_ROUND; wake++) {
-            int round = wake / WAKES_PER_ROUND;
+        for (int wake = 0; wake < (rounds + 1) * wakes; wake++) {
+            int round = wake / wakes;
             afterWarmUp(round, writers).add(toFirstRow(database, false));
             afterWarmUp(round, replicas).add(toFirstRow(database, true));
             database.rest();
@@ -172,14 +184,14 @@ final class ReadersBench extends Benchmark {
     }
 
     private void decode(Path directory, DevProcess dev, PlatformParent database) throws Exception {
-        System.out.printf(Locale.ROOT, "a consumer of pgoutput reads a backlog of %,d inserts%n", DecodingRate.ROWS);
+        System.out.printf(Locale.ROOT, "a consumer of pgoutput reads a backlog of %,d inserts%n", inserts);
         Samples stockTimes = new Samples();
         Samples ownTimes = new Samples();
         try (LocalPostgres server = LocalPostgres.create(directory.resolve("publisher"))) {
             server.set("wal_level", "logical");
             server.start();
-            DecodingRate stock = new DecodingRate(server.jdbcUrl(), "local", "");
-            DecodingRate own = new DecodingRate(database.jdbcUrl(), dev.user(), dev.password());
+            DecodingRate stock = new DecodingRate(server.jdbcUrl(), "local", "", inserts);
+            DecodingRate own = new DecodingRate(database.jdbcUrl(), dev.user(), dev.password(), inserts);
             for (int round = 0; round <= rounds; round++) {
                 String name = "backlog_" + round;
                 own.writeBacklog(name);

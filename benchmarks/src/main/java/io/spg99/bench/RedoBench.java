@@ -54,10 +54,7 @@ final class RedoBench extends Benchmark {
     @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "15",
-            description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", defaultValue = "15", description = PgBench.SECONDS_HELP)
     private int seconds;
 
     @Mixin

@@ -105,10 +105,10 @@ final class RemoteBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (scale < 1 || rounds < 1 || seconds < 1 || delayMillis < 0 || (tpcbMinutes != null && tpcbMinutes < 0.1)) {
+        if (scale < 1 || rounds < 1 || seconds < 0 || delayMillis < 0 || (tpcbMinutes != null && tpcbMinutes < 0.01)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--scale, --rounds and --seconds must be at least 1, --tpcb at least 0.1, and --delay at least 0.");
+                    "--scale and --rounds must be at least 1, --tpcb at least 0.01, and --seconds and --delay at least 0.");
         }
         if (states.contains(RemoteState.DIRECTORY)) {
             throw new ParameterException(

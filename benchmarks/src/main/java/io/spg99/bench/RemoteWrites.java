@@ -21,7 +21,7 @@ final class RemoteWrites {
         Thread.ofPlatform().daemon().start(load);
         List<Double> lags = new ArrayList<>();
         int waiting = 0;
-        while (!load.isDone()) {
+        do {
             TimeUnit.SECONDS.sleep(1);
             DemoStatus status = DemoStatus.of(database.dev());
             lags.add(status.snapshotLag() / (double) (1 << 20));
@@ -34,7 +34,7 @@ final class RemoteWrites {
                         (System.nanoTime() - began) / 1e9,
                         summary(lags.subList(lags.size() - SAMPLES_PER_LINE, lags.size())));
             }
-        }
+        } while (!load.isDone());
         PgBench.Result result = load.get();
         System.out.printf(
                 "%.0f tps; transactions took %.1f ms (median), %.1f ms (p99) and %.0f ms (longest)%n",

@@ -24,13 +24,13 @@ final class ReplicaLag {
         }
     }
 
-    /** Adds a sample for each commit, until the load has ended. */
+    /** Adds a sample for each commit, until the load has ended, and at least one. */
     static void sample(Connection writer, Connection replica, Future<?> load, Samples lags)
             throws SQLException, InterruptedException {
-        while (!load.isDone()) {
+        do {
             lags.add(ofOneCommit(writer, replica));
             Thread.sleep(BETWEEN_COMMITS);
-        }
+        } while (!load.isDone());
     }
 
     private static Duration ofOneCommit(Connection writer, Connection replica)

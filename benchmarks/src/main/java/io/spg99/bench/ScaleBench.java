@@ -67,6 +67,12 @@ final class ScaleBench extends Benchmark {
     private int clients;
 
     @Option(
+            names = "--think-time",
+            defaultValue = "0",
+            description = "Milliseconds that a client of move waits after each commit (default: ${DEFAULT-VALUE}).")
+    private int thinkMillis;
+
+    @Option(
             names = "--databases",
             defaultValue = "100000",
             description = "Databases of the large platform of sleeping (default: ${DEFAULT-VALUE}).")
@@ -85,11 +91,26 @@ final class ScaleBench extends Benchmark {
             description = "Measured wakes on each platform of sleeping (default: ${DEFAULT-VALUE}).")
     private int wakes;
 
+    @Option(
+            names = "--lists",
+            defaultValue = "50",
+            description =
+                    "Measured lists of each kind in sleeping, after as many to warm up (default: ${DEFAULT-VALUE}).")
+    private int lists;
+
+    /** With the default, the pages that are only partly filled add less than a percent. */
+    @Option(
+            names = "--copies",
+            defaultValue = "2000",
+            description = "Copies of a database whose rows are measured in bytes (default: ${DEFAULT-VALUE}).")
+    private int copies;
+
     @Override
     void checkOptions() {
-        if (rounds < 1 || seconds < 1 || rate < 1 || clients < 1 || wakes < 1) {
+        if (rounds < 1 || seconds < 1 || rate < 1 || clients < 1 || wakes < 1 || lists < 1 || copies < 1) {
             throw new ParameterException(
-                    spec.commandLine(), "--rounds, --seconds, --rate, --clients and --wakes must be at least 1.");
+                    spec.commandLine(),
+                    "--rounds, --seconds, --rate, --clients, --wakes, --lists and --copies must be at least 1.");
         }
         if (few <= SleepingWork.used(wakes) || databases <= few || databases > MOST_DATABASES) {
             throw new ParameterException(
@@ -107,13 +128,16 @@ final class ScaleBench extends Benchmark {
             groups.wal(directory.resolve("wal"), rate);
         }
         if (rows.contains(Row.MOVE)) {
-            groups.move(directory.resolve("move"), PgBenchTables.megabytes(spec, size), clients);
+            groups.move(
+                    directory.resolve("move"),
+                    PgBenchTables.megabytes(spec, size),
+                    new TpcbClients.Load(clients, Duration.ofMillis(thinkMillis)));
         }
         if (rows.contains(Row.SLEEPING)) {
-            new SleepingWork(few, databases, wakes).compare(directory);
+            new SleepingWork(few, databases, wakes, lists).compare(directory);
         }
         if (rows.contains(Row.BYTES)) {
-            SleepingBytes.print(directory.resolve("bytes"));
+            SleepingBytes.print(directory.resolve("bytes"), copies);
         }
     }
 }

@@ -6,23 +6,18 @@ import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.SafekeeperProcess;
 import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 
 /** The row {@code bytes} of {@link ScaleBench}: what one sleeping database occupies. */
 final class SleepingBytes {
 
-    /** With so many copies, the pages that are only partly filled add less than a percent. */
-    private static final int COPIES = 2000;
-
     private SleepingBytes() {}
 
-    static void print(Path data) throws Exception {
+    static void print(Path data, int count) throws Exception {
         Fleet fleet;
         try (DevProcess dev = DevProcess.start(data)) {
             fleet = Fleet.make(dev, 2);
@@ -36,10 +31,11 @@ final class SleepingBytes {
             system.setAutoCommit(false);
             System.out.printf(
                     "bytes of one sleeping database; catalog and journal are the growth by %,d copies of its rows%n",
-                    COPIES);
+                    count);
             System.out.printf("  %-34s %9s %9s %11s %9s%n", "", "catalog", "journal", "Safekeeper", "bucket");
-            Copies unused = Copies.of(dev, fleet.members().getLast(), 0, COPIES);
-            Copies used = Copies.of(dev, fleet.members().getFirst(), COPIES, COPIES);
+            Copies unused = Copies.of(dev, fleet.members().getLast(), 0, count);
+            Copies used = Copies.of(
+                    dev, fleet.members().getFirst(), Math.ceilDiv(count, Fleet.OF_EACH) * Fleet.OF_EACH, count);
             print("never woken", dev, system, fleet.members().getLast(), unused);
             print(
                     "woken once, a table of 1,000 rows",
@@ -62,9 +58,9 @@ final class SleepingBytes {
         System.out.printf(
                 "  %-34s %,9d %,9d %,11d %,9d%n",
                 kind,
-                (size(system, "catalog") - catalog) / COPIES,
-                (size(system, "public") - journal) / COPIES,
-                allocated(SafekeeperProcess.directory(dev.data(), "sk1")
+                (size(system, "catalog") - catalog) / copies.count(),
+                (size(system, "public") - journal) / copies.count(),
+                DiskUsage.bytes(SafekeeperProcess.directory(dev.data(), "sk1")
                         .resolve("timelines")
                         .resolve(timeline)),
                 new LocalObjectStore(dev.data().resolve("objects")).size("timelines/" + timeline + "/"));
@@ -77,13 +73,5 @@ final class SleepingBytes {
             row.next();
             return row.getLong(1);
         }
-    }
-
-    /** Java knows only the lengths of files, but WAL files are sparse and small files take a whole block. */
-    private static long allocated(Path directory) throws IOException {
-        Process du = new ProcessBuilder(List.of("du", "-s", "-B1", directory.toString()))
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        return Long.parseLong(new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\t", 2)[0]);
     }
 }

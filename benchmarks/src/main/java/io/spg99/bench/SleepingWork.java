@@ -22,14 +22,13 @@ import java.util.function.Function;
  * The row {@code sleeping} of {@link ScaleBench}: two platforms with the same real databases, of which one also has
  * very many {@link Copies}.
  */
-record SleepingWork(int few, int many, int wakes) {
+record SleepingWork(int few, int many, int wakes, int lists) {
 
     private static final String LIST_OF_ALL = "/v2/dbs?limit=50";
     /** What the Console asks before it shows its first page. Its files are the same for any number of databases. */
     private static final List<String> FIRST_PAGE =
             List.of("/v2/keys/current", "/v2/profiles", "/v2/dbs?search=&sort=tenant&limit=50&offset=0");
 
-    private static final int LISTS = 50;
     private static final Duration AFTER_A_WAKE = Duration.ofMillis(200);
 
     /** The share of one processor below which a platform counts as idle. */
@@ -185,7 +184,7 @@ record SleepingWork(int few, int many, int wakes) {
     }
 
     private void measure(List<Platform> both) throws SQLException, InterruptedException {
-        for (int round = -LISTS; round < LISTS; round++) {
+        for (int round = -lists; round < lists; round++) {
             for (Platform platform : both) {
                 Duration tenant = platform.list(
                         "/v2/tenants/" + platform.fleet.members().getFirst().tenant() + "/dbs?limit=50");

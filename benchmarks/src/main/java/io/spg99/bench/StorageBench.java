@@ -176,7 +176,7 @@ final class StorageBench extends Benchmark {
         }
         ObjectStore objects = new LocalObjectStore(dev.data().resolve("objects"));
         String snapshots = "timelines/" + timeline(dev) + "/snapshots/";
-        long limit = System.nanoTime() + RETENTION.multipliedBy(6).toNanos();
+        long limit = System.nanoTime() + SNAPSHOT_LIMIT.toNanos();
         while (objects.list(snapshots).size() > 2) {
             if (System.nanoTime() > limit) {
                 throw new IllegalStateException("nothing was deleted that was replaced: " + objects.list(snapshots));

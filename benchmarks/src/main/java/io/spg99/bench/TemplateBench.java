@@ -24,8 +24,6 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class TemplateBench extends Benchmark {
 
-    private static final int WARM_UP = 3;
-
     @Spec
     private CommandSpec spec;
 
@@ -42,6 +40,12 @@ final class TemplateBench extends Benchmark {
             defaultValue = "5",
             description = "Interleaved rounds for each size (default: ${DEFAULT-VALUE}).")
     private int rounds;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "3",
+            description = "Copies on the platform before the first round (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
 
     private interface Login {
         Connection to(String database) throws SQLException;
@@ -109,7 +113,7 @@ final class TemplateBench extends Benchmark {
     private void compare(Server stock, Server platform, int accounts, boolean unchanged) throws SQLException {
         Samples ofStock = new Samples();
         Samples ofPlatform = new Samples();
-        for (int round = 0; unchanged && round < WARM_UP; round++) {
+        for (int round = 0; unchanged && round < warmUp; round++) {
             copy(platform, accounts, true);
         }
         for (int round = 0; round < rounds; round++) {

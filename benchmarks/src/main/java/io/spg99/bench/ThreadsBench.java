@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.CopyOnWriteArrayList;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -31,7 +31,8 @@ final class ThreadsBench extends Benchmark {
     /** The kernel gives processors their parts of the quota in pieces of 5 ms: much less would be lost on the way. */
     private static final int PERIOD_MICROS = 200_000;
 
-    private static final Duration WARM_UP = Duration.ofSeconds(10);
+    /** The share that needs no quota, because a thread cannot use more. */
+    private static final int WHOLE_PROCESSOR = 100;
 
     @Option(
             names = "--threads",
@@ -43,7 +44,8 @@ final class ThreadsBench extends Benchmark {
     @Option(
             names = "--share",
             defaultValue = "10",
-            description = "What each thread gets of a processor, in percent (default: ${DEFAULT-VALUE}).")
+            description =
+                    "What each thread gets of a processor, in percent (default: ${DEFAULT-VALUE}). Below 100, this needs root and cgroup v1.")
     private int share;
 
     @Option(names = "--clients", defaultValue = "200", description = "Clients (default: ${DEFAULT-VALUE}).")
@@ -52,29 +54,36 @@ final class ThreadsBench extends Benchmark {
     @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
     private int rounds;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "10",
-            description = "Length of each run of pgbench (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seconds", defaultValue = "10", description = PgBench.SECONDS_HELP)
     private int seconds;
+
+    @Option(
+            names = "--warm-up",
+            defaultValue = "10",
+            description = "Seconds of a first run through each Gateway, without a quota (default: ${DEFAULT-VALUE}).")
+    private int warmUp;
+
+    /** One for each thread with a quota. After a signal, another thread of this JVM reads the list. */
+    private final List<Path> groups = new CopyOnWriteArrayList<>();
 
     @Override
     void measure(Path directory) throws IOException {
-        if (!Files.isWritable(GROUPS.resolve("tasks"))) {
+        if (share < WHOLE_PROCESSOR && !Files.isWritable(GROUPS.resolve("tasks"))) {
             throw new IOException("this benchmark sets CPU quotas in " + GROUPS
                     + " (control groups of version 1), which takes root and a kernel that has them there");
         }
         try (LocalPostgres server = LocalPostgres.create(directory.resolve("server"))) {
             GatewayBench.start(server, directory.resolve("pki"), 1);
             List<Gateway> gateways = new ArrayList<>();
-            List<Path> groups = new ArrayList<>();
             try {
                 for (int count : threads) {
                     Process process = GatewayBench.startGateway(server, directory.resolve("pki"), "--threads=" + count);
                     Gateway gateway = new Gateway(count, process, GatewayBench.port(process), new ArrayList<>());
                     gateways.add(gateway);
-                    run(gateway, WARM_UP);
-                    groups.addAll(slowDown(process.pid()));
+                    run(gateway, Duration.ofSeconds(warmUp));
+                    if (share < WHOLE_PROCESSOR) {
+                        slowDown(process.pid());
+                    }
                 }
                 for (int round = 0; round < rounds; round++) {
                     for (Gateway gateway : gateways) {
@@ -86,10 +95,14 @@ final class ThreadsBench extends Benchmark {
                 for (Gateway gateway : gateways) {
                     gateway.process().destroyForcibly().onExit().join();
                 }
-                for (Path group : groups) {
-                    Files.delete(group);
-                }
             }
+        }
+    }
+
+    @Override
+    void removeLeftovers() throws IOException {
+        for (Path group : groups) {
+            Files.deleteIfExists(group);
         }
     }
 
@@ -108,22 +121,20 @@ final class ThreadsBench extends Benchmark {
                 .tps();
     }
 
-    /** @return the groups it has made, one for each thread */
-    private List<Path> slowDown(long pid) throws IOException {
-        List<Path> groups = new ArrayList<>();
-        try (Stream<Path> tasks = Files.list(Path.of("/proc", String.valueOf(pid), "task"))) {
-            for (Path task : tasks.toList()) {
-                if (Files.readString(task.resolve("comm")).startsWith(SERVING)) {
-                    String thread = task.getFileName().toString();
-                    Path group = Files.createDirectory(GROUPS.resolve("spg99-bench-" + thread));
-                    groups.add(group);
-                    Files.writeString(group.resolve("cpu.cfs_period_us"), String.valueOf(PERIOD_MICROS));
-                    Files.writeString(group.resolve("cpu.cfs_quota_us"), String.valueOf(PERIOD_MICROS * share / 100));
-                    Files.writeString(group.resolve("tasks"), thread);
-                }
+    private void slowDown(long pid) throws IOException {
+        int before = groups.size();
+        for (String thread : ProcessFiles.threads(pid)) {
+            if (ProcessFiles.read(pid, "task/" + thread + "/comm").orElse("").startsWith(SERVING)) {
+                Path group = Files.createDirectory(GROUPS.resolve("spg99-bench-" + thread));
+                groups.add(group);
+                Files.writeString(group.resolve("cpu.cfs_period_us"), String.valueOf(PERIOD_MICROS));
+                Files.writeString(group.resolve("cpu.cfs_quota_us"), String.valueOf(PERIOD_MICROS * share / 100));
+                Files.writeString(group.resolve("tasks"), thread);
             }
         }
-        return groups;
+        if (groups.size() == before) {
+            throw new IOException("the Gateway has no thread to slow down: name=" + SERVING);
+        }
     }
 
     private void print(List<Gateway> gateways) {

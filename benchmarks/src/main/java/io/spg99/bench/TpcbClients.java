@@ -21,7 +21,11 @@ final class TpcbClients implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Duration LOOK_AGAIN = Duration.ofMillis(10);
 
+    /** @param thinkTime how long a client waits after each commit */
+    record Load(int count, Duration thinkTime) {}
+
     private final Parent database;
+    private final Duration thinkTime;
     private final List<Thread> threads;
 
     /** For each client, the {@link System#nanoTime} at which its last committed transaction began. */
@@ -34,7 +38,8 @@ final class TpcbClients implements AutoCloseable {
     private long lastCommit = System.nanoTime();
     private long longestPause;
 
-    private TpcbClients(Parent database, int clients) {
+    private TpcbClients(Parent database, int clients, Duration thinkTime) {
+        this.thinkTime = thinkTime;
         this.database = database;
         this.errors = new AtomicIntegerArray(clients);
         this.begun = new AtomicLongArray(IntStream.range(0, clients)
@@ -46,8 +51,8 @@ final class TpcbClients implements AutoCloseable {
     }
 
     /** Returns when each client has committed. */
-    static TpcbClients start(Parent database, int clients) {
-        TpcbClients load = new TpcbClients(database, clients);
+    static TpcbClients start(Parent database, Load clients) {
+        TpcbClients load = new TpcbClients(database, clients.count(), clients.thinkTime());
         load.threads.forEach(Thread::start);
         load.awaitCommits();
         return load;
@@ -93,6 +98,7 @@ final class TpcbClients implements AutoCloseable {
                     transact(connection, random);
                     committed();
                     begun.set(client, begin);
+                    LockSupport.parkNanos(thinkTime.toNanos());
                 }
             } catch (SQLException e) {
                 lastError = e;

@@ -32,9 +32,10 @@ final class UploadWork {
     private static final int ROWS_PER_MEGABYTE = 5376;
 
     private static final int ROWS_PER_COMMIT = 20;
+    private static final String SNAPSHOTS = "snapshots/";
 
     /**
-     * @param ratio the bytes that are uploaded for each byte of WAL in the long run; NaN if no snapshot was made
+     * @param ratio the bytes that are uploaded for each byte of WAL in the long run
      */
     record Result(double ratio, Duration branch, Duration crash) {}
 
@@ -98,15 +99,27 @@ final class UploadWork {
         Thread.ofPlatform().daemon().start(load);
         do {
             TimeUnit.SECONDS.sleep(1);
-            for (ListedObject object : objects.describe(prefix)) {
-                if (!old.contains(object.key())) {
-                    added.put(object.key().substring(prefix.length()), object.bytes());
-                }
-            }
+            noteNewObjects(objects, prefix, old, added);
             lags.accept(DemoStatus.of(dev).snapshotLag());
         } while (!load.isDone());
         load.get();
-        return report(added, from, walEnd().minus(from), (long) lags.getAverage());
+        long wal = walEnd().minus(from);
+        if (added.keySet().stream().noneMatch(key -> key.startsWith(SNAPSHOTS))) {
+            System.out.println(
+                    name + ": the load made no snapshot, so that of a stop counts; raise --seconds or --rate");
+            database.rest();
+            noteNewObjects(objects, prefix, old, added);
+        }
+        return report(added, from, wal, (long) lags.getAverage());
+    }
+
+    private static void noteNewObjects(ObjectStore objects, String prefix, Set<String> old, Map<String, Long> added)
+            throws IOException {
+        for (ListedObject object : objects.describe(prefix)) {
+            if (!old.contains(object.key())) {
+                added.put(object.key().substring(prefix.length()), object.bytes());
+            }
+        }
     }
 
     /** The WAL after the last snapshot is not paid for yet, so the ratio counts snapshots against the WAL in them. */
@@ -114,27 +127,23 @@ final class UploadWork {
         SnapshotStore store = new SnapshotStore(
                 LocalObjectStore.forReading(dev.data().resolve("objects")), StorageBench.timeline(dev));
         List<String> snapshots = added.keySet().stream()
-                .filter(key -> key.startsWith("snapshots/"))
-                .map(key -> key.substring("snapshots/".length()))
+                .filter(key -> key.startsWith(SNAPSHOTS))
+                .map(key -> key.substring(SNAPSHOTS.length()))
                 .sorted()
                 .toList();
         long all = sum(added, key -> true);
         long archive = sum(added, key -> key.startsWith("wal/") || key.startsWith("tail/"));
-        double ratio = Double.NaN;
-        if (!snapshots.isEmpty()) {
-            Manifest last = store.read(snapshots.getLast());
-            // The name of a layer begins with its time. Later layers belong to a snapshot that is not complete.
-            String newest = "layers/%012X~".formatted(last.madeAtMillis());
-            long unfinished = sum(added, key -> key.startsWith("layers/") && key.compareTo(newest) > 0);
-            ratio = (double) archive / wal
-                    + (double) (all - archive - unfinished) / last.end().minus(from);
-        }
+
+        Manifest last = store.read(snapshots.getLast());
+        // The name of a layer begins with its time. Later layers belong to a snapshot that is not complete.
+        String newest = "layers/%012X~".formatted(last.madeAtMillis());
+        long unfinished = sum(added, key -> key.startsWith("layers/") && key.compareTo(newest) > 0);
+        double ratio = (double) archive / wal
+                + (double) (all - archive - unfinished) / last.end().minus(from);
         System.out.printf(
                 "%s: %.0f MB of WAL, %d snapshots, %.0f MB uploaded, of which %.0f MB are WAL: ratio %.1f, and %.1f in the long run%n",
                 name, wal / 1e6, snapshots.size(), all / 1e6, archive / 1e6, (double) all / wal, ratio);
-        if (snapshots.isEmpty()) {
-            System.out.println(name + ": no snapshot was made; raise --seconds or --rate");
-        }
+
         return new Uploads(ratio, meanLag);
     }
 

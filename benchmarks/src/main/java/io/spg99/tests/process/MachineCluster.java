@@ -111,6 +111,11 @@ public final class MachineCluster implements AutoCloseable {
         }
     }
 
+    /** Removes the network of a cluster that this process could not close, because a signal ends it. */
+    public static void removeNetwork() {
+        Machines.remove(STORAGE + CONTROLS);
+    }
+
     /** @param place whose, of the eight, the machine takes */
     private void install(int machine, int place) throws IOException {
         Path data = Files.createDirectories(data(machine));

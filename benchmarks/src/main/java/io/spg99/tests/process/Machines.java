@@ -37,6 +37,11 @@ public final class Machines implements AutoCloseable {
         }
     }
 
+    /** Removes what {@link #open} has made in this process, if that still exists. */
+    static void remove(int count) {
+        new Machines(count).close();
+    }
+
     private void make() throws IOException {
         ip("link", "add", prefix, "type", "bridge");
         ip("address", "add", "10.98." + subnet + ".254/24", "dev", prefix);

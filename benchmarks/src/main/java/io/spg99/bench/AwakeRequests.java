@@ -107,6 +107,8 @@ final class AwakeRequests {
     }
 
     private Lsn walEnd(Awake database) {
-        return Lsn.parse(api.database(TENANT, database.name()).path("wal_lsn").asText());
+        // The API gives null until a new database has first reported its position.
+        JsonNode view = api.awaitDatabase(TENANT, database.name(), Parent.LIMIT, json -> json.hasNonNull("wal_lsn"));
+        return Lsn.parse(view.path("wal_lsn").asText());
     }
 }

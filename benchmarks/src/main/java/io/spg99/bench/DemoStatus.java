@@ -24,10 +24,10 @@ record DemoStatus(JsonNode json) {
         return json.path("last_error").asText().contains("commits wait");
     }
 
-    /** Bytes of WAL beyond the newest snapshot. */
+    /** Bytes of WAL beyond the newest snapshot, or zero while the API gives null for one of the two. */
     long snapshotLag() {
-        String snapshot = json.path("snapshot_lsn").asText();
-        String wal = json.path("wal_lsn").asText();
+        String snapshot = json.path("snapshot_lsn").asText("");
+        String wal = json.path("wal_lsn").asText("");
         return snapshot.isEmpty() || wal.isEmpty() ? 0 : Lsn.parse(wal).minus(Lsn.parse(snapshot));
     }
 }

@@ -30,6 +30,11 @@ public final class InstalledTools {
         return release("previous");
     }
 
+    /** Does the same for the last release with data format 6, which has no locales and keeps no deleted database. */
+    public static String releaseOfFormatSix() throws IOException {
+        return release("format-6");
+    }
+
     /** Does the same for the last release with data format 3, which has no scrubber and no Safekeeper groups. */
     public static String releaseOfFormatThree() throws IOException {
         return release("format-3");
@@ -42,7 +47,9 @@ public final class InstalledTools {
 
     private static String release(String name) throws IOException {
         Path jars = otherBuild().orElse(directory("releases/" + name + "/lib"));
-        assumeTrue(otherBuild().isPresent() || Files.isDirectory(jars), "a release is not built: run .ci/install");
+        assumeTrue(
+                otherBuild().isPresent() || Files.isDirectory(jars),
+                "the release " + name + " is not built: run .ci/install, and check that the test has @OlderRelease");
         try (Stream<Path> files = Files.list(jars)) {
             return files.map(Path::toString).sorted().collect(Collectors.joining(File.pathSeparator));
         }

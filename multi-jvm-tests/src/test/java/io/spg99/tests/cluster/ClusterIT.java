@@ -17,6 +17,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -272,16 +273,34 @@ class ClusterIT {
         assertTrue(refusal.contains("spg99.compute.subscription-sources"), refusal);
     }
 
+    /** It must come before the first branch, which keeps that release out. */
+    @Test
+    @OlderRelease
+    @Order(2)
+    void whenNodesGetTheReleaseOfFormatTwoAndThenThisOneAgain_thenOnlyBranchesAreRefusedMeanwhile() throws Exception {
+        // Another build may have branches.
+        backAndForth(
+                InstalledTools.releaseOfFormatTwo(), InstalledTools.otherBuild().isEmpty());
+    }
+
     @Test
     @Order(3)
-    void whenAllNodesGetAnEarlierReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
-        restartAll(Optional.of(InstalledTools.releaseOfFormatTwo()), Set.of(GOING));
-        // The Gateways of still earlier builds do not wait for transactions.
-        restartAll(Optional.empty(), InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
+    void whenAllNodesGetThePreviousReleaseAndThenThisOneAgain_thenNoTransactionFails() throws Exception {
+        backAndForth(InstalledTools.previousRelease(), false);
+    }
 
-        ApiClient.Answer made = branch("rolling" + (restarts - 1), "upgraded");
+    private void backAndForth(String release, boolean lacksBranches) throws Exception {
+        restartAll(Optional.of(release), lacksBranches, Set.of(GOING));
+        String written = "rolling" + restarts;
+        // The Gateways of still earlier builds do not wait for transactions.
+        restartAll(
+                Optional.empty(),
+                false,
+                InstalledTools.otherBuild().isPresent() ? Set.of(GOING, UNKNOWN) : Set.of(GOING));
+
+        ApiClient.Answer made = branch(written, written + "_upgraded");
         assertEquals(201, made.status(), made::toString);
-        assertEquals(transfers("rolling" + (restarts - 1)), transfers("upgraded"));
+        assertEquals(transfers(written), transfers(written + "_upgraded"));
     }
 
     private ApiClient.Answer branch(String parent, String name) {
@@ -296,7 +315,7 @@ class ClusterIT {
     }
 
     /** @param told what a Gateway that goes tells its clients, each of them once */
-    private void restartAll(Optional<String> classPath, Set<String> told) throws Exception {
+    private void restartAll(Optional<String> classPath, boolean lacksBranches, Set<String> told) throws Exception {
         restarts++;
         try (Ledger one = openLedger("rolling" + restarts, MachineCluster.GATEWAY, MachineCluster.GATEWAY + 1);
                 Ledger other = openLedger("again" + restarts, MachineCluster.GATEWAY + 1, MachineCluster.GATEWAY)) {
@@ -321,8 +340,7 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
-                // The release of format 2 has no branches. Another build may have them.
-                if (classPath.isPresent() && InstalledTools.otherBuild().isEmpty() && machine == ROLLING.getFirst()) {
+                if (lacksBranches && machine == ROLLING.getFirst()) {
                     ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
                     assertEquals(409, refused.status(), refused::toString);
                 }

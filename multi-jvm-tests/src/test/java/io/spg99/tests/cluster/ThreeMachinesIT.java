@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
@@ -92,7 +93,17 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
+    @Tag("share-13")
+    @OlderRelease
+    @Order(4)
+    void whenTheClusterIsUpgradedFromFormatSix_thenNothingIsLost() throws Exception {
+        Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatSix(), "sixth");
+    }
+
+    @Test
+    @LongRunning
     @Tag("share-6")
+    @OlderRelease
     @Order(5)
     void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster, InstalledTools.releaseOfFormatThree(), "upgraded");

@@ -51,11 +51,15 @@
     <spotless.version>3.11.0</spotless.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>
-    <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config</error-prone.plugin>
+    <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config ${error-prone.files} ${error-prone.severity}</error-prone.plugin>
+    <!-- CI sets this to an option that leaves out unchanged files. -->
+    <error-prone.files/>
+    <error-prone.severity/>
     <nullaway.version>0.14.3</nullaway.version>
     <!-- The quick tier; the profiles "all" and "long" change these. CONTRIBUTING.md describes the tiers. -->
     <test.excluded.tags>slow,long</test.excluded.tags>
     <spg99.long>false</spg99.long>
+    <unit.tests.phase>test</unit.tests.phase>
     <!-- The share of the @LongRunning tests that -Pall adds. Share 0 is empty. -->
     <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
@@ -69,7 +73,7 @@
     <test.jvm.timeout.seconds>4200</test.jvm.timeout.seconds>
     <!-- .ci/install puts what tests need beyond Debian's packages here. -->
     <spg99.tools>${env.HOME}/.cache/spg99-tests</spg99.tools>
-    <!-- .ci/run sets this: a skipped test then fails the build. -->
+    <!-- CI sets this: a skipped test then fails the build. It also activates the profile "ci". -->
     <spg99.ci>false</spg99.ci>
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
     <!-- Test JVMs are small: several of them and several PostgreSQL servers share one machine.
@@ -587,6 +591,12 @@
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-test</id>
+              <phase>${unit.tests.phase}</phase>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -719,13 +729,16 @@
 
   <profiles>
     <profile>
-      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked, and CI runs them in .ci/check. -->
+      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked. -->
       <id>static-checks</id>
       <activation>
         <property>
           <name>!unchecked</name>
         </property>
       </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+      </properties>
       <dependencies>
         <dependency>
           <!-- This changes the class path, so Maven compiles and checks again what an unchecked build has compiled. -->
@@ -744,7 +757,6 @@
               <!-- The -J options are for a compiler of another JDK than Maven's. .mvn/jvm.config has them for Maven's own. -->
               <compilerArgs combine.children="append">
                 <arg>-Xlint:all,-processing,-serial,-classfile,-options</arg>
-                <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -819,6 +831,28 @@
         <spg99.train>true</spg99.train>
         <spg99.hang.seconds>14400</spg99.hang.seconds>
         <test.jvm.timeout.seconds>86400</test.jvm.timeout.seconds>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The build goes on after a finding or a failed test, and report-faults.sh lists them all afterwards. -->
+      <id>ci</id>
+      <activation>
+        <property>
+          <name>spg99.ci</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <error-prone.severity>-XepAllErrorsAsWarnings</error-prone.severity>
+        <maven.compiler.failOnWarning>false</maven.compiler.failOnWarning>
+        <maven.test.failure.ignore>true</maven.test.failure.ignore>
+        <!-- A test JVM that hangs still ends its module. By this phase, the module has the jar that later ones need. -->
+        <unit.tests.phase>integration-test</unit.tests.phase>
+        <!-- Most modules have none of the chosen tests. -->
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+        <!-- The scripts run the formatter's check on its own. -->
+        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>

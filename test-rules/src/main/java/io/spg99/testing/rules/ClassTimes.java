@@ -13,7 +13,7 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Appends the wall time and the CPU time of each test class, in milliseconds, to the file that the system property
- * {@code spg99.times} names. {@code report-slowest.sh} prints that file. The CPU time includes child processes. Classes
+ * {@code spg99.times} names. {@code report-times.sh} prints that file. The CPU time includes child processes. Classes
  * that run at the same time in one JVM get equal parts of it.
  */
 public final class ClassTimes implements TestExecutionListener {

@@ -1,42 +1,22 @@
-package io.spg99.tests;
+package io.spg99.testing.selection;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
- * A test method of any module. It is read from the sources, because no module has the tests of another on its class
- * path.
+ * A test method of any module. It is read from the sources, because the tests are chosen before they are compiled.
  *
  * @param annotations the first line of each annotation of the method and of its top-level class
  */
 record TestMethod(String className, String name, List<String> annotations) {
 
-    private static final Pattern CLASS = Pattern.compile("(?:final )?class (\\w+)\\b.*");
-    private static final Pattern METHOD = Pattern.compile(" +(?:void|Stream<Dynamic\\w+>) (\\w+)\\(.*");
+    private static final Pattern CLASS = Pattern.compile("(?:public |final )*class (\\w+)\\b.*");
+    private static final Pattern METHOD = Pattern.compile(" +(?:void|\\w+<Dynamic\\w+>) (\\w+)\\(.*");
     private static final Pattern MAKES_A_TEST =
-            Pattern.compile("@(?:Test|TestFactory|ParameterizedTest|Property)\\b.*");
-
-    static List<TestMethod> readAll(Path root) throws IOException {
-        List<TestMethod> tests = new ArrayList<>();
-        try (Stream<Path> modules = Files.list(root)) {
-            for (Path sources : modules.map(module -> module.resolve("src/test/java"))
-                    .filter(Files::isDirectory)
-                    .toList()) {
-                try (Stream<Path> files = Files.walk(sources)) {
-                    for (Path file : files.filter(Files::isRegularFile).toList()) {
-                        tests.addAll(parse(Files.readAllLines(file)));
-                    }
-                }
-            }
-        }
-        return tests;
-    }
+            Pattern.compile("@(?:Test|TestFactory|ParameterizedTest|RepeatedTest|Property|Example)\\b.*");
+    private static final Pattern SHARE = Pattern.compile("@Tag\\(\"share-([1-9][0-9]*)\"\\)");
 
     /** The formatter puts each annotation of a class or a method on a line of its own. */
     static List<TestMethod> parse(List<String> lines) {
@@ -68,10 +48,21 @@ record TestMethod(String className, String name, List<String> annotations) {
         return annotations.contains("@LongRunning");
     }
 
-    long shares() {
+    /** Whether a plain {@code mvn verify} runs this test. */
+    boolean isQuick() {
+        return !isLong() && !annotations.contains("@Slow");
+    }
+
+    boolean needsOlderReleases() {
+        return annotations.contains("@OlderRelease");
+    }
+
+    List<Integer> shares() {
         return annotations.stream()
-                .filter(annotation -> annotation.matches("@Tag\\(\"share-[1-9][0-9]*\"\\)"))
-                .count();
+                .map(SHARE::matcher)
+                .filter(Matcher::matches)
+                .map(share -> Integer.valueOf(share.group(1)))
+                .toList();
     }
 
     /** @param selector a class, or a class and a method after {@code #}, in which {@code *} is a wildcard */

@@ -3,25 +3,31 @@ package io.spg99.testing.rules;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class SlowestClassesTest {
+class ClassTimesTest {
 
-    private static final String HEADING = "The slowest test classes, with their wall time and CPU time:";
+    private static final String HEADING = "    wall      CPU   budget";
 
     @TempDir
     Path root;
 
-    @Test
-    void givenReportsOfSeveralModules_whenTheBuildEnds_thenTheSlowestClassesComeFirst() throws Exception {
+    @BeforeEach
+    void writeBudgets() throws IOException {
+        Files.writeString(
+                Files.createDirectory(root.resolve(".ci")).resolve("budgets"),
+                "# A comment\nAbsentIT 70\nClusterIT 900\nOtherTest 4\nSlowTest 30\n");
+    }
+
+    private void writeTimes() throws IOException {
         Files.writeString(Files.createDirectory(root.resolve("target")).resolve("test-times.txt"), """
                 31 20 QuickTest one
                 9400 3000 OtherTest one
@@ -29,20 +35,39 @@ class SlowestClassesTest {
                 1200 1000 SlowTest one
                 1204000 1900000 ClusterIT two
                 """);
+    }
+
+    @Test
+    void givenReportsOfSeveralModules_whenTheBuildEnds_thenEachClassStandsBesideItsBudget() throws Exception {
+        writeTimes();
 
         assertEquals(
                 List.of(
                         HEADING,
-                        "  1204 s   1900 s  ClusterIT (two)",
-                        "    61 s     41 s  SlowTest (one)",
-                        "     9 s      3 s  OtherTest (one)",
-                        "  1275 s   1944 s  all 4 classes"),
-                report(3));
+                        "     0 s      0 s      0 s  QuickTest (no budget)",
+                        "     9 s      3 s      4 s  OtherTest",
+                        "    61 s     41 s     30 s  SlowTest",
+                        "  1204 s   1900 s    900 s  ClusterIT (far over its budget)",
+                        "  1275 s   1944 s    934 s  all 4 classes"),
+                ReportScript.run("report-times.sh", root.toString()));
     }
 
     @Test
     void givenABuildThatFailedBeforeItsTests_whenItEnds_thenTheListIsEmpty() throws Exception {
-        assertEquals(List.of(HEADING), report(3));
+        assertEquals(
+                List.of(HEADING, "     0 s      0 s      0 s  all 0 classes"),
+                ReportScript.run("report-times.sh", root.toString()));
+    }
+
+    @Test
+    void givenARunOfSomeClasses_whenTheBudgetsAreWritten_thenTheOtherClassesKeepTheirs() throws Exception {
+        writeTimes();
+
+        ReportScript.run("report-times.sh", root.toString(), "--write");
+
+        assertEquals(
+                List.of("# A comment", "AbsentIT 70", "ClusterIT 1901", "OtherTest 4", "QuickTest 1", "SlowTest 42"),
+                Files.readAllLines(root.resolve(".ci/budgets")));
     }
 
     @Test
@@ -61,14 +86,5 @@ class SlowestClassesTest {
                 Files.readAllLines(file).stream()
                         .map(line -> line.split(" ", 2)[1])
                         .toList());
-    }
-
-    private List<String> report(int classes) throws Exception {
-        Process script = new ProcessBuilder("sh", "report-slowest.sh", root.toString(), String.valueOf(classes))
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, script.waitFor(), output);
-        return output.lines().toList();
     }
 }

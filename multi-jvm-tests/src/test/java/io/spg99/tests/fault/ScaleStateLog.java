@@ -1,6 +1,7 @@
 package io.spg99.tests.fault;
 
 import io.spg99.tests.Limits;
+import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -12,18 +13,20 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
 /**
- * The states of a database's handoffs as the program's log says them, from now on, each as soon as it is written: some last for
- * milliseconds, and no question to the API would find them.
+ * Follows the states of a database's handoffs in the platform's log. Some states last only for milliseconds, so a
+ * request to the API would miss them.
  */
 final class ScaleStateLog implements AutoCloseable {
 
-    private final RandomAccessFile log;
+    private final File file;
     private final Pattern step;
+    private RandomAccessFile log;
     private String state = "STEADY";
     private String rest = "";
 
     ScaleStateLog(Path data, String databaseId) throws IOException {
-        log = new RandomAccessFile(data.resolve("logs").resolve("spg99.log").toFile(), "r");
+        file = data.resolve("logs").resolve("spg99.log").toFile();
+        log = new RandomAccessFile(file, "r");
         log.seek(log.length());
         step = Pattern.compile("database=" + databaseId + " [A-Z_]+ -> ([A-Z_]+), .*");
     }
@@ -77,11 +80,18 @@ final class ScaleStateLog implements AutoCloseable {
     }
 
     private void fill() throws IOException {
+        // A shorter file has replaced the open one if the log was rotated, at midnight or for its size.
+        long length = file.length();
+        boolean rotated = length > 0 && length < log.getFilePointer();
         long more = log.length() - log.getFilePointer();
         if (more > 0) {
             byte[] bytes = new byte[(int) more];
             log.readFully(bytes);
             rest += new String(bytes, StandardCharsets.UTF_8);
+        }
+        if (rotated) {
+            log.close();
+            log = new RandomAccessFile(file, "r");
         }
     }
 

@@ -13,14 +13,13 @@ final class BuildOptions {
     /** @param alsoChecked accepts the names of the unchanged classes that Error Prone checks too */
     static List<String> of(Project project, Change change, Predicate<String> alsoChecked) {
         List<String> options = new ArrayList<>();
-        // A change of these files can bring new rules, which apply to all classes.
-        if (!change.editsAny("pom.xml", ".mvn/")) {
+        if (!change.editsBuild()) {
             options.add(project.classNames().stream()
                     .filter(name -> !change.editsFileNamed(name) && !alsoChecked.test(name))
                     .collect(Collectors.joining("|", "-Derror-prone.files=-XepExcludedPaths:.*/(", ")[.]java")));
         }
         // The seeds are fixed, so they find nothing new in code that has not changed.
-        if (!change.editsAny("storage-", "postgres-runtime/", "simulation/", "pom.xml")) {
+        if (!change.editsBuild() && !change.editsAny("storage-", "postgres-runtime/", "simulation/")) {
             options.add("-Dspg99.wal.seeds=1000");
         }
         return options;

@@ -54,6 +54,11 @@ final class Change {
         return files.stream().anyMatch(file -> Stream.of(prefixes).anyMatch(file.path()::startsWith));
     }
 
+    /** Whether the build's rules or the versions of its libraries may have changed. */
+    boolean editsBuild() {
+        return editsAny("pom.xml", ".mvn/");
+    }
+
     /** Whether the class, one of its fixtures, or a file that it tests has changed. */
     boolean touches(TestSource test) {
         if (usersOfChangedFixtures.contains(test.file())) {
@@ -67,6 +72,13 @@ final class Change {
                 || files.stream()
                         .anyMatch(file ->
                                 !file.isTestSource() && file.moduleAndPackage().equals(ownPackage));
+    }
+
+    /** Neither script runs a long test because of a change, so both name them. */
+    String describeLongTests() {
+        return "Touched, with long tests that need -Plong: "
+                + TestSource.names(project.sources().stream()
+                        .filter(test -> test.methods().stream().anyMatch(TestMethod::isLong) && touches(test)));
     }
 
     boolean editsFileNamed(String name) {

@@ -78,6 +78,14 @@ final class FullRun {
                 .toList();
     }
 
+    /** Returns the classes of which at least one test must run. */
+    List<TestSource> chosen() {
+        return project.sources().stream()
+                .filter(test ->
+                        test.isIntegrationTest() ? !methodsOf(test).isEmpty() : test.isUnitTest() && !test.isLong())
+                .toList();
+    }
+
     boolean needsOlderReleases() {
         return project.integrationTests().stream()
                 .flatMap(test -> methodsOf(test).stream())
@@ -89,8 +97,8 @@ final class FullRun {
         options.add("-Dspg99.share=" + share);
         options.add(BuildOptions.tests(
                 "it.test",
-                project.integrationTests().stream()
-                        .filter(test -> !methodsOf(test).isEmpty())
+                chosen().stream()
+                        .filter(TestSource::isIntegrationTest)
                         .map(this::pattern)
                         .toList()));
         return options;
@@ -111,13 +119,9 @@ final class FullRun {
         for (Reason reason : Reason.values()) {
             lines.add(reason.heading + ": " + classesWith(Optional.of(reason)));
         }
-        if (touchedInTime.size() < touched.size()) {
-            lines.add(touched.stream()
-                    .filter(test -> !touchedInTime.contains(test))
-                    .map(TestSource::name)
-                    .collect(Collectors.joining(
-                            " ", "The change touches more than fits. Run these yourself: ./run-test ", "")));
-        }
+        lines.add("Touched, but left out for lack of time, so run them yourself: "
+                + TestSource.names(touched.stream().filter(test -> !touchedInTime.contains(test))));
+        lines.add(change.describeLongTests());
         lines.add("Left out: " + classesWith(Optional.empty()));
         return lines;
     }

@@ -31,6 +31,8 @@ record Project(
 
     private static final List<String> PAGES_WITH_PROMISES = List.of(GUARANTEES, "docs/operations/security.md");
 
+    private static final List<String> HIDDEN_SOURCES = List.of(".ci", ".mvn");
+
     /** For a class that has not been measured yet. */
     private static final int UNIT_TEST_SECONDS = 2;
 
@@ -76,7 +78,7 @@ record Project(
                 String name = entry.getFileName().toString();
                 if (!Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
                     found.add(new ProjectFile(root.relativize(entry).toString()));
-                } else if (name.equals(".ci") || !(name.startsWith(".") || name.equals("target"))) {
+                } else if (name.startsWith(".") ? HIDDEN_SOURCES.contains(name) : !name.equals("target")) {
                     collect(root, entry, found);
                 }
             }

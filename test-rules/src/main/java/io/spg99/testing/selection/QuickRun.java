@@ -5,7 +5,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /** The tests of {@code .ci/quick}: those nearest to a change, and among them the cheapest, until the time is used up. */
 final class QuickRun {
@@ -15,9 +14,14 @@ final class QuickRun {
     static final int TOTAL_SECONDS = 660;
     static final int REPEATED_SECONDS = 40;
 
-    /** These check the layers, the manual, the metrics and the choice of tests, which any change can break. */
-    static final Set<String> WHOLE_PROJECT =
-            Set.of("ArchitectureTest", "CiCoverageTest", "ManualTest", "MonitoringFilesTest", "ReferencePagesTest");
+    /** These check the layers, the manual, the metrics and the rules for tests, which any change can break. */
+    static final Set<String> WHOLE_PROJECT = Set.of(
+            "ArchitectureTest",
+            "CiCoverageTest",
+            "ManualTest",
+            "MonitoringFilesTest",
+            "ReferencePagesTest",
+            "WaitLimitsTest");
 
     private final Project project;
     private final Change change;
@@ -47,6 +51,7 @@ final class QuickRun {
         }
         return WHOLE_PROJECT.contains(test.name())
                 || change.touches(test)
+                || change.editsBuild()
                 || change.editsAny(test.file().module() + "/");
     }
 
@@ -94,14 +99,11 @@ final class QuickRun {
                         + names(test -> change.edits(test) && chosen.contains(test) && !repeated.contains(test)),
                 "Left out for lack of time, although they are near the change: "
                         + names(test -> !chosen.contains(test) && !test.isLong()),
-                "Touched, with long tests that need -Plong: "
-                        + names(test ->
-                                change.touches(test) && test.methods().stream().anyMatch(TestMethod::isLong)),
+                change.describeLongTests(),
                 "All other classes are left out, because the change is not near them.");
     }
 
     private String names(Predicate<TestSource> kind) {
-        String names = wanted.stream().filter(kind).map(TestSource::name).collect(Collectors.joining(" "));
-        return names.isEmpty() ? "none" : names;
+        return TestSource.names(wanted.stream().filter(kind));
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
  * <ul>
  *   <li>{@code description} is for the developer.
  *   <li>{@code install} has the options of {@code .ci/install}, and {@code maven} those of Maven.
+ *   <li>{@code chosen} has the names of the classes that Maven must run.
  *   <li>{@code repeat} has Maven's options for the repetitions of a quick run, if there are any.
  * </ul>
  */
@@ -21,24 +22,40 @@ public final class Selection {
     private Selection() {}
 
     public static void main(String[] arguments) throws IOException {
-        Path directory = Path.of(arguments[0]);
+        try {
+            choose(Path.of(arguments[0]), arguments[1]);
+        } catch (IllegalArgumentException wrongRow) {
+            System.err.println(wrongRow.getMessage());
+            System.exit(1);
+        }
+    }
+
+    private static void choose(Path directory, String kind) throws IOException {
         Project project = Project.read(Path.of("").toAbsolutePath());
         Change change = new Change(project, Files.readAllLines(directory.resolve("changed")));
-        if (arguments[1].equals("quick")) {
+        if (kind.equals("quick")) {
             QuickRun run = new QuickRun(project, change);
-            write(directory, run.description(), run.needsOlderReleases(), run.mavenOptions(run.chosen()));
+            write(directory, run.description(), run.chosen(), run.needsOlderReleases(), run.mavenOptions(run.chosen()));
             if (!run.repeated().isEmpty()) {
                 Files.write(directory.resolve("repeat"), run.mavenOptions(run.repeated()));
             }
         } else {
-            FullRun run = new FullRun(project, change, new Rotation(Integer.parseInt(arguments[1])));
-            write(directory, run.description(), run.needsOlderReleases(), run.mavenOptions());
+            FullRun run = new FullRun(project, change, new Rotation(Integer.parseInt(kind)));
+            write(directory, run.description(), run.chosen(), run.needsOlderReleases(), run.mavenOptions());
         }
     }
 
-    private static void write(Path directory, List<String> description, boolean olderReleases, List<String> maven)
+    private static void write(
+            Path directory,
+            List<String> description,
+            List<TestSource> chosen,
+            boolean olderReleases,
+            List<String> maven)
             throws IOException {
         Files.write(directory.resolve("description"), description);
+        Files.write(
+                directory.resolve("chosen"),
+                chosen.stream().map(TestSource::name).toList());
         Files.write(directory.resolve("install"), olderReleases ? List.of() : List.of("--no-older-releases"));
         Files.write(directory.resolve("maven"), maven);
     }

@@ -6,7 +6,7 @@ import java.util.List;
  * A row of {@code .ci/subjects}.
  *
  * @param third 1, 2 or 3
- * @param paths parts of the paths of the files that the class tests
+ * @param paths parts of the paths of the files that the class tests, in which {@code ^} stands for the root
  */
 record Subject(String className, int third, List<String> paths) {
 
@@ -20,6 +20,6 @@ record Subject(String className, int third, List<String> paths) {
     }
 
     boolean includes(ProjectFile file) {
-        return paths.stream().anyMatch(file.path()::contains);
+        return paths.stream().anyMatch(("^" + file.path())::contains);
     }
 }

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The source file of a test class or of a fixture.
@@ -19,10 +20,15 @@ record TestSource(ProjectFile file, List<TestMethod> methods, Set<String> words)
     static TestSource parse(String path, List<String> lines) {
         Set<String> words = lines.stream()
                 .filter(COMMENT.asMatchPredicate().negate())
-                .flatMap(line -> WORD.matcher(line).results())
+                .flatMap(line -> WORD.matcher(line.replace("io.spg99.", "")).results())
                 .map(MatchResult::group)
                 .collect(Collectors.toUnmodifiableSet());
         return new TestSource(new ProjectFile(path), TestMethod.parse(lines), words);
+    }
+
+    static String names(Stream<TestSource> tests) {
+        String names = tests.map(TestSource::name).collect(Collectors.joining(" "));
+        return names.isEmpty() ? "none" : names;
     }
 
     String name() {

@@ -159,8 +159,7 @@ class CiCoverageTest {
                 List.of(),
                 project.subjects().values().stream()
                         .flatMap(subject -> subject.paths().stream())
-                        .filter(path ->
-                                files.stream().noneMatch(file -> file.path().contains(path)))
+                        .filter(path -> files.stream().noneMatch(new Subject("", 1, List.of(path))::includes))
                         .toList(),
                 "no file has these parts of paths in .ci/subjects");
     }

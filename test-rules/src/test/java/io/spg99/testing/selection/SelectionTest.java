@@ -113,6 +113,7 @@ class SelectionTest {
     @Test
     void givenAChangedSubject_thenItsWholeClassesRun_butNoLongTestOfAnotherShare() {
         assertEquals(List.of("CsvIT", "FaultsIT", "PoolIT", "StormIT"), beyondAlways(full(4, POOL)));
+        assertTrue(full(4, POOL).description().contains("Touched, with long tests that need -Plong: SoakIT"));
         assertEquals(List.of("CsvIT", "PoolIT", "StormIT"), beyondAlways(full(4, "docs/pooling.md")));
     }
 
@@ -120,7 +121,7 @@ class SelectionTest {
     void givenAChangeThatTouchesTooMuch_thenChangedAndCheapClassesRun_andTheOthersAreNamed() {
         FullRun run = full(3, POOL, CSV);
         assertEquals(List.of("CsvIT", "PoolIT", "SoakIT", "UpgradeIT"), beyondAlways(run));
-        assertTrue(run.description().stream().anyMatch(line -> line.endsWith("./run-test FaultsIT")));
+        assertTrue(run.description().stream().anyMatch(line -> line.endsWith("yourself: FaultsIT")));
 
         assertEquals(
                 List.of("CsvIT", "FaultsIT", "SoakIT", "UpgradeIT"),
@@ -191,6 +192,19 @@ class SelectionTest {
         assertEquals(List.of("NoTest"), selectors(options, "test"));
         assertEquals(List.of("CsvIT"), selectors(options, "it.test"));
         assertTrue(run.description().contains("Changed, but too slow to repeat: LeakTest"));
+    }
+
+    @Test
+    void givenAChangeOfTheBuild_whenAQuickRunChooses_thenTheUnitTestsOfAllModulesAreNear() {
+        assertEquals(
+                "ManualTest SqlTest KeyTest LoginTest LeakTest", TestSource.names(quick("pom.xml").chosen().stream()));
+    }
+
+    @Test
+    void aPathThatBeginsAtTheRootMatchesNoOtherFile() {
+        Subject launcher = subject("PackageIT 1 ^spg99");
+        assertTrue(launcher.includes(new ProjectFile("spg99")));
+        assertFalse(launcher.includes(new ProjectFile("client/src/main/java/io/spg99/Client.java")));
     }
 
     @Test

@@ -83,11 +83,11 @@ class ReadThroughTest {
         var installed = ReadThroughLibrary.install(root.resolve("lib"));
         Assumptions.assumeTrue(installed.isPresent(), "the library was not built");
         library = installed.orElseThrow();
-        open(HANG.multipliedBy(2));
+        open(withReadLimit(HANG.multipliedBy(2)));
     }
 
-    private void open(Duration readLimit) throws IOException {
-        open(new ReadThroughSettings(readLimit, readLimit, Duration.ofMillis(20), Long.MAX_VALUE));
+    private static ReadThroughSettings withReadLimit(Duration limit) {
+        return new ReadThroughSettings(limit, limit, Duration.ofMillis(20), Long.MAX_VALUE);
     }
 
     private void open(ReadThroughSettings settings) throws IOException {
@@ -502,7 +502,7 @@ class ReadThroughTest {
         // The test waits for the read limit, which the library takes from the shared directory.
         agent.close();
         FileTree.delete(shared);
-        open(Duration.ofSeconds(5));
+        open(withReadLimit(Duration.ofSeconds(5)));
         source.failWith(new IOException("away"));
         try (FileCalls process = process()) {
             String fd = process.call("open base/5/16384");

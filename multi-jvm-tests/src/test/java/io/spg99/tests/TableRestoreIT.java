@@ -197,6 +197,13 @@ class TableRestoreIT {
         cli.run("db", "restore", name, "--table", "sale", "--at", before, "--allow-published")
                 .good();
         assertEquals("7", databases.query("publishing", "SELECT id FROM sale_restored"));
+
+        // A branch has the publication, but no logical replication.
+        databases.add("unpublished", "{\"from\": {\"database\": \"publishing\"}}");
+        assertEquals("everything", databases.query("unpublished", "SELECT pubname FROM pg_publication"));
+        cli.run("db", "restore", cli.name("unpublished"), "--table", "sale", "--at", "now", "--as", "again")
+                .good();
+        assertEquals("7", databases.query("unpublished", "SELECT id FROM again"));
     }
 
     @Test

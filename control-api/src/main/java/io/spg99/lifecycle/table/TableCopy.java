@@ -106,9 +106,11 @@ public final class TableCopy {
         target.execute("GRANT ALL ON " + copy.sql() + " TO CURRENT_USER");
     }
 
+    /** Without logical replication, as in a new branch, a publication can have no subscriber. */
     private void refusePublications() throws SQLException {
         List<String> publications = target.texts(
-                "SELECT pubname FROM pg_publication_tables WHERE schemaname = ? AND tablename = ? LIMIT 1",
+                "SELECT pubname FROM pg_publication_tables WHERE schemaname = ? AND tablename = ?"
+                        + " AND current_setting('wal_level') = 'logical' LIMIT 1",
                 copy.schema(),
                 copy.name());
         if (!publications.isEmpty()) {

@@ -43,6 +43,8 @@ class FollowIT {
             CREATE TRIGGER note AFTER INSERT ON "Orders" FOR EACH ROW EXECUTE FUNCTION note();
             ALTER TABLE "Orders" ENABLE ALWAYS TRIGGER note, ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
             CREATE POLICY everyone ON "Orders" USING (true);
+            CREATE UNLOGGED TABLE scratch (n int);
+            CREATE MATERIALIZED VIEW answer AS SELECT 42 AS n;
             CREATE SEQUENCE unused START 7""";
 
     private static final String LEFT_AT_SOURCE = "SELECT slot_name FROM pg_replication_slots"
@@ -110,6 +112,7 @@ class FollowIT {
             Cli.Outcome moved = cutOver(source, load, ledger);
 
             assertEquals(cli.run("dsn", cli.name(NAME)).good().out(), moved.out());
+            assertContains(moved.err(), "first copy: public.scratch.", "first copy: public.answer.");
             assertEquals(List.of(), leftAt(source, NAME));
             assertMoved(source);
             ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())

@@ -6,6 +6,7 @@ import io.spg99.client.transfer.RolesAndSettings;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
 import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -35,27 +36,57 @@ final class Cutover {
     }
 
     /** Compares the schema and the contents while the source is in use, and returns the number of tables. */
-    long compareInUse() throws SQLException {
+    long check() throws SQLException {
+        List<String> undecided = compareInUse();
+        notFollowed().forEach(progress::say);
+        if (!undecided.isEmpty()) {
+            throw new TransferFailure(
+                    ("too many rows of %s were being written to compare them, and all other tables are"
+                                    + " equal. Repeat the check when fewer rows change, or let the cutover compare them in its pause")
+                            .formatted(Finding.some(undecided)));
+        }
+        return tables.stream().map(Table::root).distinct().count();
+    }
+
+    /** Returns the names of the tables that were written too much to be compared. */
+    private List<String> compareInUse() throws SQLException {
         link.requireSameSchema();
-        Map<String, String> storage = link.storage();
-        link.requireEqual(new LiveComparison(link, target, subscription.connection()).differences(tables, progress));
+        Map<String, String> storage = new HashMap<>(link.storage());
+        LiveComparison.Result result =
+                new LiveComparison(link, target, subscription.connection()).run(tables, progress);
+        link.requireEqual(result.different());
         link.requireEqual(link.differences(subscription.connection(), List.of()));
         changes(link.rolesAndSettings());
-        // The pause then need not compare a table that VACUUM FULL has rewritten.
+        // The pause compares each table that the baseline lacks, and none that VACUUM FULL has rewritten before now.
+        result.undecided().forEach(table -> storage.remove(table.name()));
         remember(notes.baseline().withStorage(storage));
-        return tables.stream().map(Table::root).distinct().count();
+        return result.undecided().stream().map(Table::root).distinct().sorted().toList();
+    }
+
+    /** Returns the warnings about rows that are as old as the first copy, which may have been made weeks ago. */
+    private List<String> notFollowed() throws SQLException {
+        return NotFollowed.atCutover(link.source(), subscription.connection(), notes.options()).stream()
+                .map(Finding::line)
+                .toList();
     }
 
     /** Returns when the database is open to applications. The limit does not count the comparison before the pause. */
     void run(Duration limit) throws SQLException {
         Connection here = subscription.connection();
         if (new QuietSource(link, here, Deadline.after(limit)).isInUse()) {
-            compareInUse();
+            List<String> undecided = compareInUse();
+            if (!undecided.isEmpty()) {
+                progress.say("These tables are written too much to be compared now, so the pause will compare them: "
+                        + Finding.some(undecided) + ".");
+            }
         }
+        List<String> warnings = notFollowed();
         QuietSource.State state = new QuietSource(link, here, Deadline.after(limit)).await(tables, notes, progress);
         update(state.rolesAndSettings());
         state.sequences().writeTo(here);
         subscription.pause(notes, state.rolesAndSettings().roles().ownerInheritance());
+        // A cutover that is repeated after this step only cleans up, so the warnings come before it.
+        warnings.forEach(progress::say);
         target.finish();
         progress.say(String.format(
                 Locale.ROOT,

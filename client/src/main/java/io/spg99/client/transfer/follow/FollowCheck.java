@@ -172,18 +172,7 @@ final class FollowCheck {
     }
 
     private void notCarried() throws SQLException {
-        about(
-                "c.relkind = 'r' AND c.relpersistence = 'u'",
-                WARNING,
-                "follow",
-                "Changes of unlogged tables are not followed, so these keep the rows of the first copy",
-                "If their rows matter, run ALTER TABLE ... SET LOGGED at the source first.");
-        about(
-                "c.relkind = 'm'",
-                WARNING,
-                "follow",
-                "Materialized views are not followed, so these keep the rows of the first copy",
-                "Refresh them after the cutover.");
+        findings.addAll(NotFollowed.beforeCopy(connection, options));
         if (Sql.number(connection, "SELECT count(*) FROM (SELECT FROM pg_largeobject_metadata LIMIT 1) found") > 0) {
             findings.add(new Finding(
                     WARNING,

@@ -58,14 +58,14 @@ public final class Following {
         }
     }
 
-    /** Fails if a cutover would. It compares all tables, and returns their number. The source may be in use. */
+    /** Fails if a cutover would, or if a table cannot be compared. Returns the number of tables. The source may be in use. */
     public long compare() {
         if (!database.status().equals(Optional.of(Target.FOLLOWING))) {
             throw new TransferFailure(platform.name() + " is not following a source");
         }
         try {
             return whileFollowing((target, subscription, link, notes) ->
-                    new Cutover(target, subscription, link, notes, progress).compareInUse());
+                    new Cutover(target, subscription, link, notes, progress).check());
         } catch (SQLException e) {
             throw TransferFailure.of("cannot compare " + platform.name() + " with its source", e);
         }

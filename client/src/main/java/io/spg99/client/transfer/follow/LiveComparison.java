@@ -6,9 +6,9 @@ import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
 import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.follow.Buckets.Verdict;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
@@ -25,7 +26,8 @@ import java.util.stream.Collectors;
  * <p>The target's snapshot is a moment older than the source's, so a few rows differ for good reason. The source
  * recognizes the rows that it has written in that moment by their xmin, and the target those that it then replaces by
  * their xmax. The rows are spread over many buckets by their hash, and a bucket with such a row is not compared. A
- * wrong value changes two buckets, so it hides only if both have such a row.
+ * wrong value changes two buckets, so it hides only if both have such a row. A bulk update can put one into every
+ * bucket, so {@link Buckets} requires a least coverage.
  */
 final class LiveComparison {
 
@@ -37,13 +39,18 @@ final class LiveComparison {
 
     private static final String NEXT_TRANSACTION = "SELECT txid_snapshot_xmax(txid_current_snapshot())";
     private static final long LOW_32_BITS = 0xFFFFFFFFL;
+    private static final int ATTEMPTS = 3;
 
     /** A snapshot, in which a row is recent if this system column has an ID from {@code first} to {@code last}. */
     private record Side(Connection snapshot, String column, long first, long last) {}
 
     private record Bucket(int number, long sum, boolean recent) {}
 
-    private record Buckets(Map<Integer, Long> sums, Set<Integer> recent) {}
+    /**
+     * @param different the names of the tables that differ
+     * @param undecided the tables and partitions that were written too much to be compared
+     */
+    record Result(List<String> different, List<Table> undecided) {}
 
     private final Link link;
     private final Target target;
@@ -56,19 +63,26 @@ final class LiveComparison {
         this.here = here;
     }
 
-    /** Returns the names of the tables that differ. A TRUNCATE can disturb one comparison, so it is repeated. */
-    List<String> differences(List<Table> tables, Progress progress) throws SQLException {
-        List<String> suspects = compare(tables, progress);
-        return suspects.isEmpty()
-                ? suspects
-                : compare(
-                        tables.stream()
-                                .filter(table -> suspects.contains(table.root()))
-                                .toList(),
-                        progress);
+    /** Repeats the comparison of each table that is not equal, because a TRUNCATE or a bulk update can disturb one. */
+    Result run(List<Table> tables, Progress progress) throws SQLException {
+        Set<String> suspects = new HashSet<>();
+        Set<String> different = new TreeSet<>();
+        List<Table> open = tables;
+        for (int attempt = 0; attempt < ATTEMPTS && !open.isEmpty(); attempt++) {
+            Map<String, Verdict> verdicts = compare(open, progress);
+            verdicts.forEach((root, verdict) -> {
+                if (verdict == Verdict.DIFFERENT && !suspects.add(root)) {
+                    different.add(root);
+                }
+            });
+            open = open.stream()
+                    .filter(table -> verdicts.get(table.root()) != Verdict.EQUAL && !different.contains(table.root()))
+                    .toList();
+        }
+        return new Result(List.copyOf(different), open);
     }
 
-    private List<String> compare(List<Table> tables, Progress progress) throws SQLException {
+    private Map<String, Verdict> compare(List<Table> tables, Progress progress) throws SQLException {
         Checksum method = Checksum.forSource(link.source());
         try (Connection copy = target.connect();
                 Connection source = link.endpoint().connect()) {
@@ -95,9 +109,9 @@ final class LiveComparison {
                 connection, "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY; SET LOCAL work_mem = '32MB'");
     }
 
-    private static List<String> compare(List<Table> tables, Checksum method, Side source, Side copy, Progress progress)
-            throws SQLException {
-        List<String> different = new ArrayList<>();
+    private static Map<String, Verdict> compare(
+            List<Table> tables, Checksum method, Side source, Side copy, Progress progress) throws SQLException {
+        Map<String, Verdict> verdicts = new HashMap<>();
         AtomicLong done = new AtomicLong();
         Map<String, List<Table>> roots =
                 tables.stream().collect(Collectors.groupingBy(Table::root, TreeMap::new, Collectors.toList()));
@@ -109,18 +123,18 @@ final class LiveComparison {
                     for (List<Table> parts : roots.values()) {
                         try (Background<Buckets> actual =
                                 new Background<>("cannot read the new database", () -> read(copy, parts, method))) {
-                            if (!areEqual(read(source, parts, method), actual.join())) {
-                                different.add(parts.getFirst().root());
-                            }
+                            verdicts.put(
+                                    parts.getFirst().root(),
+                                    read(source, parts, method).compare(actual.join()));
                         }
                         done.addAndGet(parts.stream().mapToLong(Table::bytes).sum());
                     }
                 });
-        return different;
+        return verdicts;
     }
 
     private static Buckets read(Side side, List<Table> parts, Checksum method) throws SQLException {
-        Buckets buckets = new Buckets(new HashMap<>(), new HashSet<>());
+        Buckets buckets = new Buckets();
         for (Table table : parts) {
             String query = String.format(
                     Locale.ROOT,
@@ -137,20 +151,9 @@ final class LiveComparison {
                     side.snapshot(),
                     query,
                     row -> new Bucket(row.getInt(1), row.getBigDecimal(2).longValue(), row.getBoolean(3)))) {
-                buckets.sums().merge(bucket.number(), bucket.sum(), Long::sum);
-                if (bucket.recent()) {
-                    buckets.recent().add(bucket.number());
-                }
+                buckets.add(bucket.number(), bucket.sum(), bucket.recent());
             }
         }
         return buckets;
-    }
-
-    private static boolean areEqual(Buckets expected, Buckets actual) {
-        for (Buckets side : List.of(expected, actual)) {
-            side.sums().keySet().removeAll(expected.recent());
-            side.sums().keySet().removeAll(actual.recent());
-        }
-        return expected.sums().equals(actual.sums());
     }
 }

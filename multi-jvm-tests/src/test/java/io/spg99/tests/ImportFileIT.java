@@ -191,6 +191,44 @@ class ImportFileIT {
     }
 
     @Test
+    void givenAProvidersSchemaJoinedWithItsRows_whenTheAdviceOfTheCheckIsFollowed_thenItLoads() throws Exception {
+        Path file = Files.writeString(directory.resolve("dump"), """
+                -- PostgreSQL database dump
+                -- Name: vault; Type: SCHEMA; Schema: -; Owner: -
+                CREATE SCHEMA vault;
+                -- Name: supabase_vault; Type: EXTENSION; Schema: -; Owner: -
+                CREATE EXTENSION IF NOT EXISTS supabase_vault WITH SCHEMA vault;
+                CREATE EXTENSION IF NOT EXISTS pg_net WITH SCHEMA public;
+                -- Name: readable; Type: VIEW; Schema: vault; Owner: -
+                CREATE VIEW vault.readable AS SELECT id FROM vault.secrets;
+                -- Name: note; Type: TABLE; Schema: public; Owner: -
+                CREATE TABLE public.note (body text);
+                -- Name: SCHEMA net; Type: ACL; Schema: -; Owner: -
+                GRANT USAGE ON SCHEMA net TO anon;
+                GRANT ALL ON FUNCTION public.send(public.request) TO anon;
+                -- PostgreSQL database dump
+                -- Data for Name: note; Type: TABLE DATA; Schema: public; Owner: -
+                INSERT INTO public.note VALUES ('kept');
+                -- Data for Name: secrets; Type: TABLE DATA; Schema: vault; Owner: -
+                COPY vault.secrets (id) FROM stdin;
+                \\.
+                -- PostgreSQL database dump complete
+                """);
+        String extensions = "--exclude-extension=supabase_vault,pg_net";
+
+        Cli.Outcome check = load(file, "file_joined", extensions, "--check");
+        assertEquals(1, check.exitCode(), check::toString);
+        assertContains(check.out(), "vault.readable needs vault.secrets", "add --exclude-schema vault.");
+
+        Cli.Outcome outcome = load(file, "file_joined", extensions, "--exclude-schema=vault", "--exclude-schema=auth")
+                .good();
+        assertContains(outcome.err(), "A second dump begins on line 14", "objects (2 statements)");
+        try (Connection copy = cli.connect("file_joined")) {
+            assertEquals("kept", FirstColumn.text(copy, "SELECT body FROM note"));
+        }
+    }
+
+    @Test
     void givenATruncatedArchiveOrAPsqlCommand_whenImported_thenNoDatabaseIsCreated() throws Exception {
         Path file = dump(SourceServer.shared(17), LATIN, "pg_dump -Fc -f dump");
         byte[] whole = Files.readAllBytes(file);

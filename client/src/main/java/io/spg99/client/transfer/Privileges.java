@@ -23,8 +23,11 @@ public final class Privileges {
 
     private static final String AUTHORIZATION = "SET SESSION AUTHORIZATION ";
 
-    /** The object is the platform's, or a function or view that another version of an extension had. */
-    private static final List<String> SKIPPED_STATES = List.of("42501", "42883", "42P01");
+    /** The object is the platform's, or belongs to an extension that is left out or has another version here. */
+    private static final List<String> SKIPPED_STATES = List.of("42501", "42883", "42P01", "3F000");
+
+    /** A missing type of such an extension and a missing role share this state. */
+    private static final String UNDEFINED_OBJECT = "42704";
 
     /** PostgreSQL only warns if the user has some privilege on the object, but may not grant or revoke this one. */
     private static final List<String> WITHOUT_EFFECT = List.of("01006", "01007");
@@ -108,7 +111,9 @@ public final class Privileges {
                 }
             }
         } catch (SQLException e) {
-            if (!SKIPPED_STATES.contains(String.valueOf(e.getSQLState()))) {
+            boolean lacksType = UNDEFINED_OBJECT.equals(e.getSQLState())
+                    && TransferFailure.reason(e).startsWith("type ");
+            if (!lacksType && !SKIPPED_STATES.contains(String.valueOf(e.getSQLState()))) {
                 throw e;
             }
             skip(TransferFailure.reason(e));

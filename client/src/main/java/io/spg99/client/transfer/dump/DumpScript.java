@@ -32,6 +32,7 @@ public final class DumpScript {
     private final ScriptReader reader;
     private Optional<String> database = Optional.empty();
     private Optional<Integer> serverVersion = Optional.empty();
+    private Optional<Long> earlyHeader = Optional.empty();
     private int sessions = 1;
     private boolean trailerDue;
     private boolean statementDue;
@@ -68,6 +69,11 @@ public final class DumpScript {
         return trailerDue;
     }
 
+    /** Returns the first line on which a dump begins although the one before it lacks its last comment. */
+    public Optional<Long> earlyHeader() {
+        return earlyHeader;
+    }
+
     public Optional<Statement> next() throws IOException {
         for (Optional<Item> item = reader.next(); item.isPresent(); item = reader.next()) {
             switch (item.get()) {
@@ -94,14 +100,12 @@ public final class DumpScript {
 
     private void read(Item.Comment comment) throws BadDump {
         switch (comment.text()) {
-            case HEADER -> {
-                if (trailerDue) {
-                    throw BadDump.truncated(
-                            "a second dump begins on line %d, before the end of the first".formatted(comment.line()));
-                }
-                trailerDue = true;
+            case HEADER -> beginDump(comment.line());
+            // If a file has no final line end, cat appends the first line of the next one.
+            case TRAILER, TRAILER + "--" -> {
+                trailerDue = false;
+                inExcludedSchema = false;
             }
-            case TRAILER -> trailerDue = false;
             case CLUSTER_HEADER ->
                 throw new BadDump("this file is from pg_dumpall and describes a whole server, but import fills one"
                         + " database; dump each database with pg_dump, or import it from its DSN");
@@ -119,6 +123,21 @@ public final class DumpScript {
                 }
             }
         }
+    }
+
+    /** People join a schema and its rows into one file, and each part may end as a file of its own may. */
+    private void beginDump(long line) throws BadDump {
+        if (trailerDue && statementDue) {
+            throw BadDump.truncated(
+                    "a second dump begins on line %d, where the first lacks a statement".formatted(line));
+        }
+        if (trailerDue && earlyHeader.isEmpty()) {
+            earlyHeader = Optional.of(line);
+        }
+        trailerDue = true;
+        // A last comment that is cut short reads like a header, and no statement follows it.
+        statementDue = true;
+        inExcludedSchema = false;
     }
 
     /** A schema, its comment and its privileges are in no schema themselves. */

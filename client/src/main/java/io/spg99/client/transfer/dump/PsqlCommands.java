@@ -41,7 +41,8 @@ final class PsqlCommands {
                     .findFirst();
         }
         boolean harmless = switch (command.name()) {
-            case "\\restrict", "\\unrestrict" -> arguments.matches("[A-Za-z0-9]+");
+            // The dashes are the first line of a further dump, if this one has no final line end.
+            case "\\restrict", "\\unrestrict" -> arguments.matches("[A-Za-z0-9]+(--)?");
             // pg_dump writes SQL_ASCII before a \connect to a name that needs quotes.
             case "\\encoding" -> arguments.equals("SQL_ASCII") || text.isIn(arguments.replaceAll("[';]", ""));
             case "\\set", "\\unset" -> DISPLAY_VARIABLE.matcher(arguments).matches();

@@ -43,6 +43,11 @@ public final class ScriptReader {
                 return Optional.empty();
             } else if (next == ';' || StatementLexer.isSpace(next)) {
                 input.read();
+            } else if (next == 0xEF && input.peek(1) == 0xBB && input.peek(2) == 0xBF) {
+                // Each of several joined files can begin with a byte order mark.
+                input.read();
+                input.read();
+                input.read();
             } else if (input.isAt('-', '-')) {
                 return Optional.of(
                         new Item.Comment(line, restOfLine().substring(2).strip()));

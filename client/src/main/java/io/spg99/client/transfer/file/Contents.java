@@ -35,6 +35,7 @@ final class Contents {
     private final PolicyRoles policyRoles = new PolicyRoles();
     private final SchemaUse schemas = new SchemaUse();
     private final MoneyText money = new MoneyText();
+    private final MissingObjects missing;
     private boolean hasObjects;
     private boolean hasDatabase;
     private boolean stopsPgRestore;
@@ -43,6 +44,7 @@ final class Contents {
     private Contents(DumpScript script, ImportOptions options) {
         this.script = script;
         this.options = options;
+        this.missing = new MissingObjects(options.excludedSchemas());
     }
 
     static Contents read(DumpScript script, ImportOptions options) throws IOException {
@@ -76,6 +78,9 @@ final class Contents {
         if (treatment != Treatment.LEAVE_OUT) {
             namedRoles.addAll(NamedRoles.in(statement));
             schemas.add(statement);
+            missing.add(statement);
+        } else {
+            missing.addLeftOut(statement);
         }
         check.add(statement);
         stopsPgRestore |= Treatment.stopsPgRestore(statement);
@@ -103,12 +108,12 @@ final class Contents {
 
     /** Returns the roles that must exist before the dump is loaded. */
     Roles roles() {
-        List<String> missing =
+        List<String> undefined =
                 namedRoles.stream().filter(role -> !definedRoles.contains(role)).toList();
         if (database.exportedRoles().isPresent()) {
-            return database.exportedRoles().get().with(missing);
+            return database.exportedRoles().get().with(undefined);
         }
-        return Roles.named(missing, policyRoles.withheld(database.owner()));
+        return Roles.named(undefined, policyRoles.withheld(database.owner()));
     }
 
     /** Returns the settings to store. Supabase's schema for extensions is on the path of its databases. */
@@ -154,6 +159,9 @@ final class Contents {
         findings.addAll(schemas.findings(check.extensions().stream()
                 .filter(name -> !options.excludedExtensions().contains(name))
                 .toList()));
+        if (hasObjects) {
+            findings.addAll(missing.findings(schemas.runsCode()));
+        }
         findings.addAll(money.findings(database.moneyLocale(), target));
         findings.addAll(Finding.about(
                 namedRoles.stream()
@@ -194,6 +202,14 @@ final class Contents {
                     "The file ends after a whole statement, but without pg_dump's last comment, so it may be truncated.",
                     "If nobody has edited it, copy it again, or make a new dump."));
         }
+        script.earlyHeader()
+                .ifPresent(line -> findings.add(new Finding(
+                        WARNING,
+                        "file",
+                        ("A second dump begins on line %d. The one before it ends after a whole statement, but without"
+                                        + " pg_dump's last comment, so it may be incomplete.")
+                                .formatted(line),
+                        "If nobody has edited that part, copy it again, or make a new dump.")));
         if (!hasDatabase) {
             findings.add(new Finding(
                     NOTE,

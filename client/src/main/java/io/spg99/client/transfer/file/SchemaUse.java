@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class SchemaUse {
 
     private static final Set<String> ALWAYS_THERE = Set.of("public", "information_schema", "spg99");
-    private static final String NAME = "(\"(?:[^\"]|\"\")++\"|[\\p{L}_][\\p{L}\\w$]*+)";
+    static final String NAME = "(\"(?:[^\"]|\"\")++\"|[\\p{L}_][\\p{L}\\w$]*+)";
 
     /** A string, which is skipped, or a schema before a name that cannot be a column: a call, or a table. */
     private static final Pattern USE = Pattern.compile("'[^']*+'|--.*|(?i:\\bREFERENCES\\s+)" + NAME
@@ -49,9 +49,7 @@ final class SchemaUse {
                     .results()
                     .flatMap(found -> Stream.of(found.group(1), found.group(2)))
                     .filter(Objects::nonNull)
-                    .map(name -> name.startsWith("\"")
-                            ? name.substring(1, name.length() - 1).replace("\"\"", "\"")
-                            : name.toLowerCase(Locale.ROOT))
+                    .map(SchemaUse::unquoted)
                     .forEach(used::add);
             int on = statement.indexOf("ON");
             if (statement.contains("TRIGGER") || statement.has(1, "POLICY")) {
@@ -63,6 +61,22 @@ final class SchemaUse {
         runsCode |= statement.startsWith("DO")
                 || statement.startsWith("CALL")
                 || (statement.startsWith("SELECT") && !statement.has(1, "pg_catalog ."));
+    }
+
+    /** Returns what a match of {@link #NAME} stands for. */
+    static String unquoted(String name) {
+        return name.startsWith("\"")
+                ? name.substring(1, name.length() - 1).replace("\"\"", "\"")
+                : name.toLowerCase(Locale.ROOT);
+    }
+
+    /** Whether this extension is known to create neither a schema nor a table. */
+    static boolean isPlain(String extension) {
+        return TargetFacts.CONTRIB.contains(extension) || extension.matches("plpgsql|vector");
+    }
+
+    boolean runsCode() {
+        return runsCode;
     }
 
     /** The body of a function is checked only when it runs. */
@@ -84,9 +98,7 @@ final class SchemaUse {
 
     /** @param extensions those that the dump creates; one outside PostgreSQL's own can bring a schema */
     List<Finding> findings(List<String> extensions) {
-        boolean certain = !runsCode
-                && extensions.stream()
-                        .allMatch(name -> TargetFacts.CONTRIB.contains(name) || name.matches("plpgsql|vector"));
+        boolean certain = !runsCode && extensions.stream().allMatch(SchemaUse::isPlain);
         List<Finding> findings = new ArrayList<>(Finding.about(
                 used.stream()
                         .filter(name -> isMissing(name) && !ofExtensions.contains(name))

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -157,6 +158,33 @@ class DumpScriptTest {
                 assertRefused("truncated", () -> read(utf8(cut)));
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "-- PostgreSQL database dump complete\n--\n",
+                "-- PostgreSQL database dump complete",
+                "-- PostgreSQL database dump complete\n\\unrestrict aB3",
+                "-- PostgreSQL database dump complete\n\uFEFF",
+                ""
+            })
+    void aSchemaAndItsRowsCanBeJoined(String endOfSchema) throws IOException {
+        String file = "-- PostgreSQL database dump\nCREATE TABLE t (a int);\n" + endOfSchema
+                + whole("\\restrict k\nCOPY t FROM stdin;\n1\n\\.");
+
+        assertEquals(List.of("CREATE TABLE t (a int)", "COPY t FROM stdin", "1\n"), read(utf8(file)));
+        DumpScript script = new DumpScript(ScriptText.exact(utf8(file)), List.of());
+        while (script.next().isPresent()) {}
+        assertEquals(endOfSchema.isEmpty() ? Optional.of(4L) : Optional.empty(), script.earlyHeader());
+        assertFalse(script.lacksLastComment());
+    }
+
+    @Test
+    void aJoinedPartThatEndsBeforeAnAnnouncedObjectIsRefused() {
+        String cut = "-- PostgreSQL database dump\nCREATE TABLE t ();\n-- Name: u; Type: TABLE; Schema: s; Owner: a\n";
+
+        assertRefused("a second dump begins on line 5", () -> read(utf8(cut + whole("SELECT 1;"))));
     }
 
     private static InputStream saved(String text, Charset charset) {

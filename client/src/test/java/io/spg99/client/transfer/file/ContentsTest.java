@@ -162,6 +162,38 @@ class ContentsTest {
         assertTrue(findings.contains("created for the file's extensions: extensions."), findings);
     }
 
+    /** The extension safe is excluded, and so is the schema audit. The second column is the expected finding. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            CREATE VIEW vault.open AS SELECT k.id FROM vault.keys k             | blocker.*vault.open needs vault.keys.*--exclude-schema vault.
+            CREATE TABLE public.keys (id int DEFAULT "vault"."keys"())          | blocker.*public.keys needs vault.keys.*the file.
+            CREATE FUNCTION public.f(k vault.key) RETURNS int AS 'SELECT 1'     | blocker.*public.f needs vault.key.*
+            CREATE VIEW last AS SELECT * FROM audit.log                         | blocker.*line 5 needs audit.log.*
+            INSERT INTO vault.keys VALUES (1)                                   | blocker.*the rows of vault.keys have no table.*
+            INSERT INTO public.other VALUES (1)                                 | blocker.*the rows of public.other have no table.*
+            DO 'BEGIN END'; INSERT INTO vault.keys VALUES (1)                   | warning.*vault.keys.*
+            CREATE EXTENSION citext SCHEMA vault; CREATE TABLE t (a vault.key)  | warning.*needs vault.key.*
+            CREATE EXTENSION postgis; INSERT INTO public.systems VALUES (1)     |
+            CREATE TABLE vault.own (); INSERT INTO vault.own DEFAULT VALUES     |
+            CREATE TABLE plain (); INSERT INTO public.plain DEFAULT VALUES      |
+            ALTER TABLE public.t RENAME TO u; INSERT INTO public.u VALUES (1)   |
+            CREATE VIEW public.v AS SELECT audit.id FROM public.t audit         |
+            CREATE FUNCTION public.f() RETURNS int AS $$ TABLE vault.keys $$    |
+            CREATE TABLE vault.t (id int GENERATED ALWAYS AS IDENTITY (SEQUENCE NAME vault.s)) |
+            """)
+    void whatNeedsAnObjectThatTheLoadDoesNotCreateIsNamed(String statements, String expected) throws IOException {
+        String findings = findings("""
+                CREATE SCHEMA vault;
+                CREATE EXTENSION IF NOT EXISTS safe WITH SCHEMA vault;
+                CREATE TABLE public.t (id int);
+                SET row_security = off;
+                """ + statements + ";", new ImportOptions(1, List.of("audit"), List.of("safe")));
+
+        String found =
+                findings.lines().filter(line -> line.contains("(object)")).collect(Collectors.joining("\n"));
+        assertTrue(found.matches(expected == null ? "" : expected), findings);
+    }
+
     @Test
     void moneyOfAnUnknownLocaleIsRefused() throws IOException {
         String dump =

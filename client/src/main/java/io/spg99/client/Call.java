@@ -21,7 +21,7 @@ final class Call {
     private final Map<String, String> options = new HashMap<>();
     private @Nullable Api api;
 
-    /** @throws Failure if an option is unknown or has an invalid value */
+    /** @throws Failure if an option is unknown, has an invalid value, or has two values that do not add up */
     Call(Command command, List<String> words, Caller caller) {
         this.command = command;
         this.caller = caller;
@@ -71,8 +71,19 @@ final class Call {
             throw Failure.wrongCall(
                     "%s %s: must be one of %s".formatted(option.name(), value, String.join(", ", option.choices())));
         }
-        options.put(option.name(), value);
+        options.merge(option.name(), value, (earlier, later) -> combine(option, earlier, later));
         return inWord ? 0 : 1;
+    }
+
+    /** The message leaves out the values, because one can be a connection string with a password. */
+    private static String combine(Option option, String earlier, String later) {
+        if (earlier.equals(later)) {
+            return earlier;
+        }
+        if (option.isList()) {
+            return earlier + "," + later;
+        }
+        throw Failure.wrongCall(option.name() + " is given twice with different values; give it once");
     }
 
     private Failure unknownOption(String word, String name) {

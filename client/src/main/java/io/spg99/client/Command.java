@@ -43,6 +43,11 @@ record Command(
             return value.indexOf('|') < 0 ? List.of() : Arrays.asList(value.split("\\|"));
         }
 
+        /** Whether its value is a list with commas, to which a repetition of the option adds. */
+        boolean isList() {
+            return value.equals("LIST") || value.equals("WORDS");
+        }
+
         String form() {
             return String.join(", ", names) + (value.isEmpty() ? "" : " " + value);
         }

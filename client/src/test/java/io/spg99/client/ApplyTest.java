@@ -255,6 +255,7 @@ class ApplyTest {
                     'tenants:\\n  a:\\n    databases:\\n      b: {size: L9}'  | line 4: size must be one of L1 (0.5 CPU, 512 MiB), L2
                     'tenants:\\n  a:\\n    databases:\\n      b: {idle_timeout: soon}' | line 4: idle_timeout must be never, a duration
                     'tenants: [a,\\n a]'                           | line 2: tenant 'a' is already defined in line 1
+                    'tenants: {a: {databases: {b: {size: L1, size: L2}}}}' | line 1: field 'size' is given twice
                     'tenants: [a.b]'                               | line 1: 'a.b' cannot name a tenant
                     'tenants:\\n  - databases: []'                 | line 2: this tenant has no name
                     'tenants:\\n  a:\\n\\tb:'                      | line 3: it is indented with a tab

@@ -386,6 +386,19 @@ class LauncherTest {
         assertRunBy(25, run("dev"));
     }
 
+    @Test
+    void givenTwoSourcesWithPasswords_thenNeitherIsTakenOrPrinted() throws Exception {
+        assertEquals(
+                new Outcome(2, List.of("spg99: --from is given twice; give it once")),
+                run(
+                        "db",
+                        "import",
+                        "a/b",
+                        "--from",
+                        "postgres://u:one@localhost/a",
+                        "--from=postgres://u:two@localhost/b"));
+    }
+
     /** Returns the options that follow the file of options, in the command's call of Java. */
     private String addedOptions(String... arguments) throws Exception {
         assertEquals(7, run(arguments).exitCode());

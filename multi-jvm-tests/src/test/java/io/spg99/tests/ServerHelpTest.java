@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.cluster.cli.Main;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 
 /** The help pages and usage errors of the server program, including the benchmarks and the simulation. */
 class ServerHelpTest {
@@ -46,6 +48,41 @@ class ServerHelpTest {
                 parser.parseArgs(example.substring("spg99 ".length()).split(" ", -1));
             }
         }
+    }
+
+    @Test
+    void everyOptionThatIsGivenTwiceAddsUpOrIsRefused() {
+        int options = 0;
+        for (CommandLine command : withSubcommands(Main.commandLine()).toList()) {
+            // A required option that is missing must not hide the error about the repeated one.
+            command.getCommandSpec().parser().collectErrors(true);
+            for (OptionSpec option : command.getCommandSpec().options()) {
+                assertTrue(
+                        samples(option).anyMatch(words -> losesNoValue(command, option, words)),
+                        command.getCommandSpec().qualifiedName() + " " + option.longestName());
+                options++;
+            }
+        }
+        assertTrue(options > 100, "the benchmarks' options are among them");
+    }
+
+    /** Returns calls that repeat the option with another value. Its type accepts those of at least one call. */
+    private static Stream<List<String>> samples(OptionSpec option) {
+        String name = option.longestName();
+        if (option.arity().max() == 0) {
+            return Stream.of(List.of(name, name));
+        }
+        Object[] constants = option.auxiliaryTypes()[0].getEnumConstants();
+        return constants == null
+                ? Stream.of("", "s", "MB").map(unit -> List.of(name + "=1" + unit, name + "=2" + unit))
+                : Stream.of(List.of(name + "=" + constants[0], name + "=" + constants[1]));
+    }
+
+    private static boolean losesNoValue(CommandLine command, OptionSpec option, List<String> words) {
+        CommandLine.ParseResult result = command.parseArgs(words.toArray(String[]::new));
+        return option.isMultiValue()
+                ? option.<Object>getValue() instanceof Collection<?> values && values.size() == 2
+                : result.errors().stream().anyMatch(CommandLine.OverwrittenOptionException.class::isInstance);
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.spg99.client.mcp;
 
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.modelcontextprotocol.json.McpJsonMapper;
 import io.modelcontextprotocol.json.jackson2.JacksonMcpJsonMapper;
@@ -33,7 +34,8 @@ public final class ToolServer {
     public static void serve(ApiCalls calls, Access access, InputStream in, PrintStream out) throws IOException {
         // The client has no logger, and SLF4J would warn of that at each start.
         System.setProperty("slf4j.internal.verbosity", "ERROR");
-        McpJsonMapper mapper = new JacksonMcpJsonMapper(JsonApi.MAPPER);
+        McpJsonMapper mapper =
+                new JacksonMcpJsonMapper(JsonApi.MAPPER.copy().enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION));
         StdioTransport transport = new StdioTransport(mapper, out);
         String version =
                 Objects.requireNonNullElse(ToolServer.class.getPackage().getImplementationVersion(), "unknown");

@@ -39,7 +39,9 @@ class ToolServerTest {
 
     @Test
     void givenMalformedLinesAmongManyCalls_whenTheInputEnds_thenEveryLineWasAnswered() throws IOException {
-        List<String> malformed = List.of("{", "null", "[]", "{}", "x".repeat(StdioTransport.MOST_LINE_BYTES + 9));
+        String twoMethods = "{\"jsonrpc\":\"2.0\",\"id\":99,\"method\":\"tools/list\",\"method\":\"ping\"}";
+        List<String> malformed =
+                List.of("{", "null", "[]", "{}", twoMethods, "x".repeat(StdioTransport.MOST_LINE_BYTES + 9));
         String call =
                 "{\"jsonrpc\":\"2.0\",\"id\":#,\"method\":\"tools/call\",\"params\":{\"name\":\"list_databases\"}}";
         String input = HANDSHAKE + String.join("\n", malformed) + "\n\n"

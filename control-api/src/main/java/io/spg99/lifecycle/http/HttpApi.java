@@ -190,6 +190,7 @@ public final class HttpApi {
 
     private CompletionStage<HttpResponse> answer(Route route, HttpRequest request) {
         try {
+            RepeatedHeaders.refuseConflicts(request);
             String path = request.getUri().getPathString();
             CompletionStage<ApiRequest> checked = requestServices
                     .caller(route, request)

@@ -63,7 +63,12 @@ final class SqlJson {
                 ObjectNode object = NODES.objectNode();
                 for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
                     parser.nextToken();
-                    object.set(name, value(parser));
+                    JsonNode value = value(parser);
+                    JsonNode earlier = object.replace(name, value);
+                    if (earlier != null && !earlier.equals(value)) {
+                        throw ApiError.badRequest(
+                                "a field of the body is given twice with different values: send it once");
+                    }
                 }
                 yield object;
             }

@@ -21,6 +21,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
@@ -193,7 +194,15 @@ class JournalLossIT {
 
     @Test
     void givenAnApiRequest_whenTheJournalsServerHasJustBeenKilled_thenItWaitsForItsReturn() throws Exception {
+        List<Long> processes = PostgresProcesses.ofDatabase(dev.data(), "system");
         kill();
+        // A backend outlives its postmaster for a moment. If it gets the commit, the outcome is unknown, which is a
+        // 503.
+        Awaitility.await("the killed server has no process left")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> Collections.disjoint(processes, PostgresProcesses.ofDatabase(dev.data(), "system")));
         assertEquals(
                 201, dev.api().post("/v2/tenants", "{\"name\":\"patient\"}").status());
     }

@@ -99,7 +99,7 @@ public enum DatabaseSetting {
     PROTECTED(
             new ValueType.Flag(),
             "false",
-            "Whether every deletion, expiry and reset is refused.",
+            "Whether every deletion, expiry, reset and rename is refused.",
             new Guard("can_delete", "allows its deletion"),
             new OldestFormat(7)),
     LOCALE(

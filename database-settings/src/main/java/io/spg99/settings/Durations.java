@@ -12,14 +12,18 @@ public final class Durations {
 
     public static final String RULE = "must be a duration such as 30s, 5m, 1h30m or 2d, or a number of seconds";
 
-    private static final Pattern FORM = Pattern.compile("(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
+    private static final Pattern FORM = Pattern.compile("(?:(\\d{1,3}) ?(?:y|yrs?|years?) ?)?"
+            + "(?:(\\d{1,4}) ?(?:mos?|mons?|months?) ?)?"
+            + "(?:(\\d{1,4}) ?(?:w|weeks?) ?)?"
             + "(?:(\\d{1,5}) ?(?:d|days?) ?)?"
             + "(?:(\\d{1,6}) ?(?:h|hrs?|hours?) ?)?"
             + "(?:(\\d{1,6}) ?(?:m|mins?|minutes?) ?)?"
             + "(?:(\\d{1,9}) ?(?:s|secs?|seconds?))?");
 
-    /** The unit of each group of {@link #FORM}. */
-    private static final long[] SECONDS = {7 * 24 * 3600, 24 * 3600, 3600, 60, 1};
+    private static final Pattern CAPITAL_M = Pattern.compile("(?:\\+|(?i:in) +)?(\\d+) *M");
+
+    /** The unit of each group of {@link #FORM}. A year has 365 days, and a month has 30. */
+    private static final long[] SECONDS = {365 * 24 * 3600, 30 * 24 * 3600, 7 * 24 * 3600, 24 * 3600, 3600, 60, 1};
 
     /** A longer duration could overflow a count of nanoseconds. */
     private static final Duration LONGEST = Duration.ofDays(100_000);
@@ -36,6 +40,18 @@ public final class Durations {
         String form = text.strip().toLowerCase(Locale.ROOT);
         return (form.startsWith("p") ? iso(form) : withUnits(form))
                 .filter(duration -> !duration.isNegative() && duration.compareTo(LONGEST) <= 0);
+    }
+
+    /**
+     * Returns a sentence if the text is like {@code 1M}, which is a month in some tools and a minute in others. A
+     * retention or an expiry refuses such a text, because the wrong reading deletes data.
+     */
+    public static Optional<String> ambiguity(String text) {
+        Matcher amount = CAPITAL_M.matcher(text.strip());
+        return amount.matches()
+                ? Optional.of("%1$sM can mean months or minutes, so write '%1$s month%2$s' or '%1$s minute%2$s'"
+                        .formatted(amount.group(1), amount.group(1).equals("1") ? "" : "s"))
+                : Optional.empty();
     }
 
     private static Optional<Duration> iso(String form) {

@@ -166,8 +166,15 @@ public interface ValueType {
         }
 
         @Override
+        public String rule(String text) {
+            return rule()
+                    + Durations.ambiguity(text).map(advice -> "; " + advice).orElse("");
+        }
+
+        @Override
         public Optional<String> parse(String text) {
             return Durations.parseWithUnit(text.equals("0") ? "0s" : text)
+                    .filter(time -> Durations.ambiguity(text).isEmpty())
                     .filter(time -> time.compareTo(MAX) <= 0 && time.toNanosPart() == 0)
                     .map(Period::format);
         }
@@ -195,6 +202,12 @@ public interface ValueType {
         @Override
         public String rule() {
             return "never, or a future date with time and zone, such as 2099-12-31T09:00:00Z";
+        }
+
+        @Override
+        public String rule(String text) {
+            return rule()
+                    + Durations.ambiguity(text).map(advice -> "; " + advice).orElse("");
         }
 
         @Override

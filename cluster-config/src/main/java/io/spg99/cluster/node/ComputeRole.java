@@ -171,7 +171,7 @@ final class ComputeRole {
     private DeletionPolicy deletions(Catalog catalog) {
         return catalog.deleted()
                 .policy(
-                        node.config().getDuration(DeletionPolicy.SETTING),
+                        DeletionPolicy.configuredPeriod(node.config()),
                         () -> NodeList.membersWithout(node.system(), NodeList.READS_FORMAT_7));
     }
 

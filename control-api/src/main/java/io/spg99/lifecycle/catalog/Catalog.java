@@ -168,6 +168,10 @@ public final class Catalog implements AutoCloseable {
         return new DeletedRows(sql, logins);
     }
 
+    public RepeatedDeletions repeatedDeletions() {
+        return new RepeatedDeletions(sql);
+    }
+
     public GroupRows groups() {
         return new GroupRows(sql);
     }

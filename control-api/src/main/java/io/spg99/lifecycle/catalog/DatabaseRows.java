@@ -499,6 +499,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         return sql.<Done>transaction(connection -> {
                     Tenants.lockOwnerOf(connection, databaseId);
                     boolean wasKept = DeletedRows.wasKept(connection, databaseId);
+                    RepeatedDeletions.beforePurge(connection, databaseId);
                     try (PreparedStatement delete = connection.prepareStatement(
                             "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id, name")) {
                         delete.setString(1, databaseId);

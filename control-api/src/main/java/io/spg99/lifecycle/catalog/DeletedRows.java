@@ -152,6 +152,17 @@ public final class DeletedRows {
                 tenantId));
     }
 
+    /** Returns the storage that a tenant's deleted databases take, without those whose purge has begun. */
+    public CompletionStage<Long> keptBytes(String tenantId) {
+        return sql.transaction(connection -> query(
+                        connection,
+                        "SELECT coalesce(sum((view ->> 'storage_bytes')::bigint), 0) FROM catalog.database"
+                                + " WHERE tenant_id = ? AND name IS NULL AND view ->> 'purge_at' IS NOT NULL",
+                        row -> row.getLong(1),
+                        tenantId)
+                .getFirst());
+    }
+
     /** Returns the hidden tenant with this name or ID whose database was deleted last. */
     public CompletionStage<Optional<Tenant>> tenant(String nameOrId) {
         return sql.transaction(connection -> query(
@@ -191,6 +202,7 @@ public final class DeletedRows {
                         undeleteTenant(connection, names);
                     }
                     name(connection, names);
+                    RepeatedDeletions.afterUndelete(connection, names);
                     UsageRows.resume(connection, names);
                     // The actor's journal keeps the events of the deletion, so older programs can never read it again.
                     Migrations.record(connection, Migrations.FORMAT_7);

@@ -149,7 +149,7 @@ public record ApiSettings(
             if (root.hasPath(setting.defaultPath())) {
                 String text = root.getString(setting.defaultPath()).strip();
                 String complaint =
-                        setting.defaultPath() + " must be " + setting.type().rule() + ": actual=" + text;
+                        setting.defaultPath() + " must be " + setting.type().rule(text) + ": actual=" + text;
                 String value = setting.type().parse(text).orElseThrow(() -> new IllegalArgumentException(complaint));
                 defaults.put(setting.field(), value);
             }

@@ -106,6 +106,11 @@ final class AuditedRequest {
                         new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty()));
     }
 
+    /** Returns the names of the tenant and the database in the path, which may have their IDs. */
+    static Names names(HttpRequest request) {
+        return request.getAttribute(KEY).map(audited -> audited.names).orElse(Names.NONE);
+    }
+
     static void runs(HttpRequest request, SqlWork work) {
         request.getAttribute(KEY).ifPresent(audited -> audited.commands = SqlCommands.of(work));
     }

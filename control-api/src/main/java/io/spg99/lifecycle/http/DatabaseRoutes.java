@@ -73,9 +73,11 @@ final class DatabaseRoutes {
     private final GroupRoutes groups;
     private final CredentialRoutes credentials;
     private final DeletedDatabases deleted;
+    private final KeptLimit keptLimit;
     private final KeyedSerializer changes = new KeyedSerializer();
 
-    DatabaseRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
+    DatabaseRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql, KeptLimit keptLimit) {
+        this.keptLimit = keptLimit;
         this.services = services;
         this.catalog = services.catalog();
         this.databases = services.databases();
@@ -147,21 +149,26 @@ final class DatabaseRoutes {
             throw BranchKeyRules.refusal(request.key(), "create an empty database");
         }
         Optional<String> importSource = ImportField.read(request.body());
-        return TenantRoutes.find(catalog, request).thenCompose(tenant -> {
-            if (from.isPresent()) {
-                return sources.named(tenant, from.get())
-                        .thenCompose(parent -> BranchKeyRules.forBranch(catalog, request.key(), parent, from.get())
-                                .thenCompose(checked -> branch(request, tenant, name, parent, checked, start)));
-            }
-            return fields.forNew(request)
-                    .thenCompose(initial -> groups.place(request, initial.spec(services, tenant, name))
-                            .thenCompose(spec -> catalog.databases()
-                                    .add(spec, initial.addresses(), importSource)
-                                    .thenApply(added -> spec)))
-                    .thenCompose(spec -> createNow(spec, start)
-                            .exceptionallyCompose(failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
-                    .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
-        });
+        return TenantRoutes.find(catalog, request)
+                .thenCompose(
+                        tenant -> keptLimit.requireRoom(catalog, tenant, name).thenApply(room -> tenant))
+                .thenCompose(tenant -> {
+                    if (from.isPresent()) {
+                        return sources.named(tenant, from.get())
+                                .thenCompose(parent -> BranchKeyRules.forBranch(
+                                                catalog, request.key(), parent, from.get())
+                                        .thenCompose(checked -> branch(request, tenant, name, parent, checked, start)));
+                    }
+                    return fields.forNew(request)
+                            .thenCompose(initial -> groups.place(request, initial.spec(services, tenant, name))
+                                    .thenCompose(spec -> catalog.databases()
+                                            .add(spec, initial.addresses(), importSource)
+                                            .thenApply(added -> spec)))
+                            .thenCompose(spec -> createNow(spec, start)
+                                    .exceptionallyCompose(
+                                            failure -> CompletableFuture.failedStage(unfinished(spec, failure))))
+                            .thenCompose(reply -> answers.of(StatusCodes.CREATED, reply));
+                });
     }
 
     static void requireNotReserved(String name) {
@@ -430,14 +437,19 @@ final class DatabaseRoutes {
                 .thenCompose(tenant -> tenant.isPresent()
                         ? live(request)
                         : CompletableFuture.completedStage(Optional.<DatabaseRow>empty()))
-                .thenCompose(
-                        found -> found.isPresent() ? CompletableFuture.completedStage(found) : deleted.find(request))
+                .thenCompose(found ->
+                        found.isPresent() ? CompletableFuture.completedStage(found) : deleted.findToPurge(request))
                 // The second look-up fails with the usual answer if there is no such tenant.
                 .thenCompose(found -> found.isPresent() ? CompletableFuture.completedStage(found) : live(request));
     }
 
     private CompletionStage<HttpResponse> delete(DatabaseRow row, boolean force, boolean purge) {
-        return deleted.delete(row.spec().databaseId(), force, purge)
+        String id = row.spec().databaseId();
+        return (purge
+                        ? catalog.repeatedDeletions()
+                                .beforePurge(id)
+                                .thenCompose(noted -> deleted.delete(id, force, true))
+                        : deleted.delete(id, force, false))
                 .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
                         ? CompletableFuture.completedStage(Responses.json(
                                 StatusCodes.ACCEPTED,

@@ -83,6 +83,32 @@ final class DeletedDatabases {
         });
     }
 
+    /** Like {@link #find}, but fails if the request could be the repetition of a purge of a later database. */
+    CompletionStage<Optional<DatabaseRow>> findToPurge(ApiRequest request) {
+        return find(request)
+                .thenCompose(found -> found.filter(
+                                row -> !row.spec().databaseId().equals(request.path("database")))
+                        .map(row -> catalog.repeatedDeletions()
+                                .purgeNeedsId(List.of(row.spec().databaseId()))
+                                .thenApply(needId -> {
+                                    if (!needId.isEmpty()) {
+                                        throw purgeNeedsId(
+                                                "database",
+                                                row.spec().name(),
+                                                row.spec().databaseId());
+                                    }
+                                    return found;
+                                }))
+                        .orElseGet(() -> CompletableFuture.completedStage(found)));
+    }
+
+    static ApiError purgeNeedsId(String kind, String name, String id) {
+        return ApiError.conflict(
+                ("nothing was purged, because this could be a repeated request for a later %1$s named \"%2$s\":"
+                                + " to purge the earlier %1$s too, put its ID %3$s in place of the name")
+                        .formatted(kind, name, id));
+    }
+
     /** Answers a list with {@code deleted=true}. */
     CompletionStage<HttpResponse> list(ApiRequest request, Optional<String> search) {
         if (request.key().isBranchKey()) {
@@ -102,24 +128,31 @@ final class DeletedDatabases {
                 .thenCompose(page -> page.total() == 0 && tenant.isPresent()
                         ? TenantRoutes.find(catalog, request).thenApply(exists -> page)
                         : CompletableFuture.completedStage(page))
-                .thenCompose(page -> catalog.allowedAddresses()
-                        .of(page.items().stream()
-                                .map(row -> row.spec().databaseId())
-                                .toList())
-                        .thenApply(allowed -> {
-                            List<ObjectNode> items = page.items().stream()
-                                    .map(row -> json(
-                                            row, allowed.getOrDefault(row.spec().databaseId(), List.of())))
-                                    .toList();
-                            Map<String, Object> json =
-                                    TenantRoutes.page(new Page<>(items, page.total()), limit, offset);
-                            if (tenant.isEmpty()) {
-                                json.put(
-                                        "states",
-                                        page.total() == 0 ? Map.of() : Map.of(Lifecycle.DELETED.word(), page.total()));
-                            }
-                            return Responses.json(StatusCodes.OK, json);
-                        }));
+                .thenCompose(page -> json(page.items()).thenApply(items -> {
+                    Map<String, Object> json = TenantRoutes.page(new Page<>(items, page.total()), limit, offset);
+                    if (tenant.isEmpty()) {
+                        json.put(
+                                "states",
+                                page.total() == 0 ? Map.of() : Map.of(Lifecycle.DELETED.word(), page.total()));
+                    }
+                    return Responses.json(StatusCodes.OK, json);
+                }));
+    }
+
+    private CompletionStage<List<ObjectNode>> json(List<DatabaseRow> rows) {
+        List<String> ids = rows.stream().map(row -> row.spec().databaseId()).toList();
+        return catalog.allowedAddresses()
+                .of(ids)
+                .thenCombine(
+                        catalog.repeatedDeletions().purgeNeedsId(ids),
+                        (allowed, needId) -> rows.stream()
+                                .map(row -> json(
+                                                row,
+                                                allowed.getOrDefault(row.spec().databaseId(), List.of()))
+                                        .put(
+                                                "purge_needs_id",
+                                                needId.contains(row.spec().databaseId())))
+                                .toList());
     }
 
     /** The names are the catalog's, because the actor learns of a tenant's new name only when it is undeleted. */

@@ -89,7 +89,7 @@ public final class HttpApi {
                         new RequiredScriptRoutes(services).routes(),
                         new TenantRoutes(services, settings).routes(),
                         new AllDatabasesRoutes(services).routes(),
-                        new DatabaseRoutes(services, settings, sql).routes(),
+                        new DatabaseRoutes(services, settings, sql, KeptLimit.from(config)).routes(),
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services).routes(),
                         new RestorePointRoutes(services).routes(),
@@ -138,7 +138,15 @@ public final class HttpApi {
                 .flatMap(List::stream)
                 .toList();
         RequestServices requests = new CatalogRequestServices(system, services);
-        SiblingApi.serve(system, services, new SiblingApi(services, settings, requests, sql));
+        SiblingApi.serve(
+                system,
+                services,
+                new SiblingApi(
+                        services,
+                        settings,
+                        requests,
+                        sql,
+                        KeptLimit.from(system.settings().config())));
         return new HttpApi(system, settings, routes, requests);
     }
 

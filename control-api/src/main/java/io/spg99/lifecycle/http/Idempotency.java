@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.KeptAnswers;
 import io.spg99.lifecycle.catalog.KeptAnswers.Begun;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -13,7 +14,7 @@ import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
-/** A POST that comes again with the same {@code Idempotency-Key} is answered as the first one was, and does nothing. */
+/** A POST or DELETE that comes again with the same {@code Idempotency-Key} is answered as the first one was, and does nothing. */
 final class Idempotency {
 
     static final String HEADER = "Idempotency-Key";
@@ -26,14 +27,17 @@ final class Idempotency {
     }
 
     CompletionStage<HttpResponse> once(ApiRequest request, Supplier<CompletionStage<HttpResponse>> handler) {
-        if (!request.http().method().equals(HttpMethods.POST)
+        boolean deletes = request.http().method().equals(HttpMethods.DELETE);
+        if (!(deletes || request.http().method().equals(HttpMethods.POST))
                 || request.caller().isEmpty()
                 || request.header(HEADER).isEmpty()) {
             return handler.get();
         }
         String word = key(request).orElseThrow();
-        String all =
-                request.http().getUri().getPathString() + "\n" + request.body().text();
+        String all = request.http().getUri().getPathString() + "\n"
+                + (deletes
+                        ? "DELETE " + new TreeMap<>(request.query())
+                        : request.body().text());
         return answers.begin(request.key(), word, all).thenCompose(begun -> switch (begun) {
             case Begun.First first -> first(request, word, handler);
             case Begun.Running running -> throw stillRuns();
@@ -43,7 +47,9 @@ final class Idempotency {
             case Begun.Answered answered -> {
                 AuditedRequest.replayed(request.http());
                 yield CompletableFuture.completedStage(
-                        Responses.text(StatusCodes.get(answered.status()), answered.body()));
+                        answered.body().isEmpty()
+                                ? HttpResponse.create().withStatus(answered.status())
+                                : Responses.text(StatusCodes.get(answered.status()), answered.body()));
             }
         });
     }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.settings.Durations;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -228,6 +229,9 @@ final class JsonBody {
 
     /** Reads a time in the future, or a duration from now. */
     Optional<Instant> expiry(String field) {
+        shown(field).flatMap(Durations::ambiguity).ifPresent(advice -> {
+            throw ApiError.badField(field, "field \"" + field + "\" is ambiguous: " + advice);
+        });
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         String rule = "must be a time in the future like 2099-12-31T09:00:00Z,"
                 + " a duration like \"24h\" or \"in 2 days\", or null for no expiry";

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Operation;
@@ -54,14 +55,19 @@ final class OperationLog {
         }
         Optional<String> sent = request.body().shown("name");
         boolean aboutTenant = route.pattern().equals("/v2/tenants");
+        Names found = AuditedRequest.names(request.http());
         Operation operation = new Operation(
                 Instant.now(),
                 Operation.KIND,
                 name,
-                aboutTenant ? sent : Optional.ofNullable(request.path().get("tenant")),
+                aboutTenant
+                        ? sent
+                        : found.tenant()
+                                .or(() -> Optional.ofNullable(request.path().get("tenant"))),
                 aboutTenant
                         ? Optional.empty()
-                        : Optional.ofNullable(request.path().get("database"))
+                        : found.database()
+                                .or(() -> Optional.ofNullable(request.path().get("database")))
                                 .or(() -> Optional.ofNullable(request.path().get("key")))
                                 .or(() -> Optional.ofNullable(request.path().get("node")))
                                 .or(() -> Optional.ofNullable(request.path().get("group")))

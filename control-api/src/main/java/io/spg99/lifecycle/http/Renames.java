@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.preflight.Action;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,6 +76,9 @@ final class Renames {
         // The Reconciler finds an unfinished rename by the name in the catalog's view.
         if (database.view().isEmpty() || view.state().equals(Lifecycle.CREATING.word())) {
             throw ApiError.conflict("the database is being created or restored: wait until that is over");
+        }
+        if (Protection.isOn(view.more())) {
+            throw ApiError.conflict(Protection.refusal(view.tenant(), view.name(), "renamed"));
         }
         if (view.name().equals(to)) {
             throw DatabaseRows.nameTaken(to);

@@ -8,6 +8,8 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Protection;
+import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
@@ -79,7 +81,7 @@ record SettingFields(ApiServices services, ApiSettings platform) {
 
     CompletionStage<Sizing.Result> forChange(ApiRequest request, DatabaseView view, List<String> addresses) {
         Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
-        Tunables tunables = with(StoredSettings.tunables(view), named);
+        Tunables tunables = withoutPassedExpiry(view, with(StoredSettings.tunables(view), named));
         Sizing.Result sized = new Sizing(view.size(), view.targetProfile(), tunables).after(named);
         named.forEach((setting, value) -> {
             String before = StoredSettings.value(setting, view, addresses);
@@ -92,6 +94,15 @@ record SettingFields(ApiServices services, ApiSettings platform) {
         });
         return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
                 .thenApply(done -> sized);
+    }
+
+    /** Otherwise the request that ends a database's protection would also delete the database. */
+    private static Tunables withoutPassedExpiry(DatabaseView before, Tunables after) {
+        boolean passed =
+                after.retention().expiresAt().filter(Instant.now()::isAfter).isPresent();
+        return passed && Protection.isOn(before.more()) && !Protection.isOn(after.more())
+                ? after.with(new Retention(after.retention().history(), Optional.empty()))
+                : after;
     }
 
     /** Returns empty if the request leaves the addresses as they are. */

@@ -12,6 +12,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.sibling.Refusal;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingServer;
@@ -55,8 +56,11 @@ final class SiblingApi implements TenantApi {
     private final ApiSettings settings;
     private final RequestServices requests;
     private final JobServices jobs;
+    private final KeptLimit keptLimit;
 
-    SiblingApi(ApiServices services, ApiSettings settings, RequestServices requests, SqlRoutes sql) {
+    SiblingApi(
+            ApiServices services, ApiSettings settings, RequestServices requests, SqlRoutes sql, KeptLimit keptLimit) {
+        this.keptLimit = keptLimit;
         this.services = services;
         this.settings = settings;
         this.requests = requests;
@@ -144,8 +148,10 @@ final class SiblingApi implements TenantApi {
             Tenant tenant, String name, Map<String, ?> values, Optional<DatabaseRow> template) {
         ApiRequest request = request(HttpRequest.create(), values);
         SettingFields fields = new SettingFields(services, settings);
-        CompletionStage<DatabaseSpec> placed = template.map(row -> fields.forBranch(request, DatabaseRoutes.view(row)))
-                .orElseGet(() -> fields.forNew(request))
+        CompletionStage<DatabaseSpec> placed = keptLimit
+                .requireRoom(services.catalog(), tenant, name)
+                .thenCompose(room -> template.map(row -> fields.forBranch(request, DatabaseRoutes.view(row)))
+                        .orElseGet(() -> fields.forNew(request)))
                 .thenCompose(initial -> new GroupRoutes(services).place(request, initial.spec(services, tenant, name)));
         return template.map(row -> placed.thenCompose(spec -> new Sources(services)
                         .template(row)

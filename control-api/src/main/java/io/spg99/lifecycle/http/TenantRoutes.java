@@ -6,13 +6,19 @@ import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.ConnectionLines;
+import io.spg99.lifecycle.model.DatabaseView;
+import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -23,6 +29,8 @@ import org.slf4j.LoggerFactory;
 final class TenantRoutes {
 
     private static final Logger LOG = LoggerFactory.getLogger(TenantRoutes.class);
+
+    private static final Duration LONGEST_DELETION_WAIT = Duration.ofSeconds(10);
 
     private final Catalog catalog;
     private final DeletedDatabases deleted;
@@ -142,46 +150,91 @@ final class TenantRoutes {
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
         boolean cascade = request.flag("cascade");
         boolean purge = DeletedDatabases.wantsPurge(request);
-        return (purge ? liveOrDeleted(request) : find(catalog, request))
+        return (purge ? findToPurge(request) : find(catalog, request))
                 .thenCompose(tenant -> catalog.tenants()
                         .delete(tenant.id(), cascade)
-                        .thenAccept(ids -> ids.forEach(id -> deleteDatabase(id, purge)))
-                        .thenCompose(begun -> purge
-                                ? catalog.deleted().of(tenant.id())
-                                : CompletableFuture.completedStage(List.<String>of()))
-                        .thenApply(hidden -> {
-                            hidden.forEach(id -> deleteDatabase(id, true));
+                        .thenCompose(ids -> purge
+                                ? catalog.deleted()
+                                        .of(tenant.id())
+                                        .thenApply(hidden -> Stream.concat(ids.stream(), hidden.stream())
+                                                .toList())
+                                : CompletableFuture.completedStage(ids))
+                        .thenCompose(ids -> deleteDatabases(ids, purge).thenApply(answered -> {
                             Map<String, Object> json = json(tenant);
                             json.put("state", "deleting");
+                            json.put(
+                                    "databases",
+                                    answered.stream().map(TenantRoutes::json).toList());
+                            json.put("databases_not_listed", ids.size() - answered.size());
                             return Responses.json(StatusCodes.ACCEPTED, json);
-                        }));
+                        })));
     }
 
     /** Only a global key gets here, and it sees every tenant. */
-    private CompletionStage<Tenant> liveOrDeleted(ApiRequest request) {
+    private CompletionStage<Tenant> findToPurge(ApiRequest request) {
         String name = request.path("tenant");
         return catalog.tenants()
                 .find(name)
-                .thenCompose(live -> live.isPresent()
-                        ? CompletableFuture.completedStage(live)
-                        : catalog.deleted().tenant(name))
-                .thenApply(found -> {
-                    Tenant tenant = orNotFound(found);
+                .thenCompose(live -> live.map(CompletableFuture::completedStage).orElseGet(() -> findDeleted(name)))
+                .thenCompose(tenant -> {
                     AuditedRequest.concerns(request.http(), tenant.id(), tenant.name(), Optional.empty());
-                    return tenant;
+                    return catalog.repeatedDeletions().beforePurge(tenant).thenApply(noted -> tenant);
                 });
     }
 
-    /** Does not wait. If it fails, the Reconciler completes the deletion, but keeps the data. */
-    private void deleteDatabase(String databaseId, boolean purge) {
-        deleted.delete(databaseId, true, purge).whenComplete((reply, failure) -> {
+    private CompletionStage<Tenant> findDeleted(String nameOrId) {
+        return catalog.deleted()
+                .tenant(nameOrId)
+                .thenApply(TenantRoutes::orNotFound)
+                .thenCompose(tenant -> catalog.repeatedDeletions()
+                        .purgeNeedsId(tenant)
+                        .thenApply(needsId -> {
+                            if (needsId && !tenant.id().equals(nameOrId)) {
+                                throw DeletedDatabases.purgeNeedsId("tenant", tenant.name(), tenant.id());
+                            }
+                            return tenant;
+                        }));
+    }
+
+    /** Begins all deletions, and returns the first page of those that have answered in time. */
+    private CompletionStage<List<DatabaseView>> deleteDatabases(List<String> ids, boolean purge) {
+        long wait = Math.min(
+                LONGEST_DELETION_WAIT.toMillis(), settings.requestTimeout().toMillis() / 2);
+        List<CompletableFuture<Optional<DatabaseView>>> begun = ids.stream()
+                .map(id -> deleteDatabase(id, purge).toCompletableFuture())
+                .toList();
+        List<CompletableFuture<Optional<DatabaseView>>> listed =
+                begun.subList(0, Math.min(begun.size(), ApiRequest.MAX_LIMIT));
+        return CompletableFuture.allOf(listed.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> true)
+                .completeOnTimeout(false, wait, TimeUnit.MILLISECONDS)
+                .thenApply(inTime -> listed.stream()
+                        .flatMap(one -> one.getNow(Optional.empty()).stream())
+                        .sorted(Comparator.comparing(DatabaseView::name))
+                        .toList());
+    }
+
+    /** If this fails, the Reconciler completes the deletion, but keeps the data. */
+    private CompletionStage<Optional<DatabaseView>> deleteDatabase(String databaseId, boolean purge) {
+        return deleted.delete(databaseId, true, purge).handle((reply, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "cannot start the deletion of a database: database={} reason={}",
                         databaseId,
                         failure.getMessage());
             }
+            return reply instanceof DatabaseReply.Accepted accepted ? Optional.of(accepted.view()) : Optional.empty();
         });
+    }
+
+    private static Map<String, Object> json(DatabaseView deleted) {
+        return Map.of(
+                "id",
+                deleted.id(),
+                "name",
+                deleted.name(),
+                "purge_at",
+                deleted.history().purgeAt());
     }
 
     private static Map<String, Object> json(Tenant tenant) {

@@ -31,7 +31,7 @@ final class TimelineRoutes {
     TimelineRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
         this.catalog = services.catalog();
         this.timelines = services.unknownTimelines();
-        this.databases = new DatabaseRoutes(services, settings, sql);
+        this.databases = new DatabaseRoutes(services, settings, sql, new KeptLimit(Optional.empty()));
     }
 
     List<Route> routes() {

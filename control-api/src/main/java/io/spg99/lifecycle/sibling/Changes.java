@@ -3,8 +3,9 @@ package io.spg99.lifecycle.sibling;
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.database.DatabaseReply;
-import io.spg99.lifecycle.model.Protection;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +28,11 @@ final class Changes {
         String name = statement.database();
         return find(statement, name).thenCompose(found -> {
             if (found.isPresent()) {
-                return drop(statement, found.get());
+                String id = found.get().spec().databaseId();
+                return context.catalog()
+                        .repeatedDeletions()
+                        .beforeDrop(statement.request().id(), id)
+                        .thenCompose(meant -> meant.equals(id) ? drop(statement, found.get()) : DONE);
             }
             if (statement.repeated()) {
                 return DONE;
@@ -41,22 +46,17 @@ final class Changes {
     }
 
     private CompletionStage<SiblingAnswer> drop(Statement statement, Entry target) {
-        CompletionStage<?> begun = SiblingRules.isBeingDeleted(target) ? DONE : beginDeletion(statement, target);
-        return begun.thenCompose(done -> context.awaitDeleted(target))
+        CompletionStage<SiblingAnswer> begun =
+                SiblingRules.isBeingDeleted(target) ? DONE : beginDeletion(statement, target);
+        return begun.thenCompose(answer -> context.awaitDeleted(target)
                 .thenCompose(done -> context.seenByAllGateways())
-                .thenCompose(done -> DONE);
+                .thenApply(seen -> answer));
     }
 
-    private CompletionStage<?> beginDeletion(Statement statement, Entry target) {
+    private CompletionStage<SiblingAnswer> beginDeletion(Statement statement, Entry target) {
         SiblingRules.requireReachable(statement.caller(), target, "drop");
         SiblingRules.requireManaged(target, "drop");
-        if (Protection.isOn(target.view().more())) {
-            throw Refusal.denied(
-                    "drop",
-                    "Database \"" + target.spec().name() + "\" is protected.",
-                    "Allow it with 'spg99 db set %s/%s --protected off'."
-                            .formatted(target.spec().tenant(), target.spec().name()));
-        }
+        SiblingRules.requireUnprotected(target, "drop");
         if (target.attributes().template()) {
             throw new Refusal(
                     "42809", "cannot drop a template database", "Use ALTER DATABASE ... IS_TEMPLATE false first.");
@@ -64,15 +64,29 @@ final class Changes {
         String id = target.spec().databaseId();
         boolean force = statement.request().has("force");
         return SiblingContext.poll(
-                        () -> context.databases().delete(id, force),
+                        () -> context.databases().drop(id, force),
                         reply -> reply instanceof DatabaseReply.Accepted || reply instanceof DatabaseReply.NotFound,
                         CLIENTS_LIMIT)
                 .thenCompose(reply -> switch (reply) {
                     case DatabaseReply.Conflict clients ->
                         throw Refusal.inUse(statement.database(), "Close its sessions, or add WITH (FORCE).");
                     case DatabaseReply.NotFound gone -> DONE;
-                    default -> context.accepted(statement.database(), reply).thenCompose(done -> DONE);
+                    default ->
+                        context.accepted(statement.database(), reply).thenApply(done -> howLongKept(target, reply));
                 });
+    }
+
+    private static SiblingAnswer howLongKept(Entry target, DatabaseReply reply) {
+        Optional<Instant> purgeAt = reply instanceof DatabaseReply.Accepted accepted
+                ? accepted.view().history().purgeAt()
+                : Optional.empty();
+        return SiblingAnswer.notice(
+                "database \"%s\" %s"
+                        .formatted(
+                                target.spec().name(),
+                                purgeAt.map(time -> "can be undeleted until " + time.truncatedTo(ChronoUnit.SECONDS))
+                                        .orElse("cannot be undeleted")),
+                "");
     }
 
     CompletionStage<SiblingAnswer> rename(Statement statement) {
@@ -94,6 +108,7 @@ final class Changes {
 
     private CompletionStage<SiblingAnswer> rename(Entry target, String name) {
         SiblingRules.requireManaged(target, "rename");
+        SiblingRules.requireUnprotected(target, "rename");
         String old = target.spec().name();
         // A plan does not count these, so each rename would give the account one more database.
         if (SiblingRules.isStandardName(old)) {
@@ -114,6 +129,10 @@ final class Changes {
         return target(statement, "alter").thenCompose(target -> {
             if (!options.allowsConnections().orElse(true)) {
                 SiblingRules.requireManaged(target, "close");
+            }
+            if (!options.allowsConnections().orElse(true)
+                    || options.connectionLimit().equals(Optional.of(0))) {
+                SiblingRules.requireUnprotected(target, "close");
             }
             // The limit comes first, because it needs a connection.
             CompletionStage<?> limited = options.connectionLimit().isEmpty()

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.model.Protection;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.agent.AgentSession;
 import java.util.Optional;
@@ -57,6 +58,16 @@ final class SiblingRules {
                     "Database \"" + name + "\" was not created by SQL.",
                     "Allow it with 'spg99 db set %s/%s --sql-managed on', or use the API."
                             .formatted(database.spec().tenant(), name));
+        }
+    }
+
+    static void requireUnprotected(Entry database, String action) {
+        if (Protection.isOn(database.view().more())) {
+            throw Refusal.denied(
+                    action,
+                    "Database \"" + database.spec().name() + "\" is protected.",
+                    "Allow it with 'spg99 db set %s/%s --protected off'."
+                            .formatted(database.spec().tenant(), database.spec().name()));
         }
     }
 

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DeletedRows;
@@ -12,8 +14,12 @@ import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.http.TestApi.Answer;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.Retention;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -238,6 +244,120 @@ class DeletedDatabasesTest {
         get(new Reconciler(CATALOG, ACTORS).run());
 
         assertEquals("stopped", send(200, "GET", "/v2/tenants/late/dbs/store").text("state"));
+    }
+
+    @Test
+    void aRepeatedPurgeAsksForTheIdOfAnEarlierDatabaseAndReachesOneThatWasDeletedSince() {
+        String dbs = tenant("twice") + "/dbs";
+        String shop = dbs + "/shop";
+        String oldest = create(shop);
+        send(202, "DELETE", shop);
+        String kept = create(shop);
+        send(202, "DELETE", shop);
+        send(202, "DELETE", dbs + "/" + oldest + "?purge=true");
+        get(CATALOG.databases().remove(oldest));
+        assertEquals(
+                "false",
+                send(200, "GET", dbs + "?deleted=true")
+                        .json()
+                        .at("/items/0/purge_needs_id")
+                        .asText());
+
+        for (boolean deletedFirst : List.of(true, false)) {
+            String later = create(shop);
+            if (deletedFirst) {
+                send(202, "DELETE", shop);
+            }
+            assertEquals(later, send(202, "DELETE", shop + "?purge=true").text("id"));
+            get(CATALOG.databases().remove(later));
+            assertRefused(409, API, "DELETE", shop + "?purge=true", "", kept);
+        }
+        assertEquals(
+                "true",
+                send(200, "GET", dbs + "?deleted=true")
+                        .json()
+                        .at("/items/0/purge_needs_id")
+                        .asText());
+
+        assertEquals(kept, send(200, "POST", shop + "/undelete").text("id"));
+        send(202, "DELETE", shop);
+        assertEquals(kept, send(202, "DELETE", shop + "?purge=true").text("id"));
+    }
+
+    @Test
+    void aRepeatedPurgeOfATenantAsksForTheIdOfAnEarlierOne() {
+        String tenant = tenant("again");
+        String earlier = send(200, "GET", tenant).text("id");
+        String shop = create(tenant + "/dbs/shop");
+        JsonNode deleted = send(202, "DELETE", tenant + "?cascade=true").json();
+        assertEquals("shop", deleted.at("/databases/0/name").asText());
+        assertTrue(deleted.at("/databases/0/purge_at").isTextual(), deleted::toString);
+        finishCascade(shop);
+
+        tenant("again");
+        send(202, "DELETE", tenant + "?purge=true");
+        assertRefused(409, API, "DELETE", tenant + "?purge=true", "", earlier);
+        assertEquals(List.of(shop), ids(API, tenant + "/dbs?deleted=true"));
+        assertEquals(
+                shop,
+                send(202, "DELETE", "/v2/tenants/" + earlier + "?purge=true")
+                        .json()
+                        .at("/databases/0/id")
+                        .asText());
+    }
+
+    @Test
+    void aDeletionThatComesAgainWithItsIdempotencyKeyLeavesANewDatabaseOfThatName() {
+        String shop = tenant("retry") + "/dbs/shop";
+        for (String query : List.of("?if_exists=true", "?purge=true")) {
+            Answer first = API.send("DELETE", shop + query, "", Idempotency.HEADER, query);
+            if (first.status() == 202) {
+                get(CATALOG.databases().remove(first.text("id")));
+            }
+            create(shop);
+            Answer second = API.send("DELETE", shop + query, "", Idempotency.HEADER, query);
+            assertEquals(List.of(first.status(), first.body()), List.of(second.status(), second.body()));
+            assertEquals("stopped", send(200, "GET", shop).text("state"));
+        }
+        assertEquals(
+                409,
+                API.send("DELETE", shop, "", Idempotency.HEADER, "?purge=true").status());
+    }
+
+    @Test
+    void pastTheLimitForKeptDataATenantGetsNoNewDatabaseAndNothingIsPurged() {
+        String dbs = tenant("full") + "/dbs";
+        String id = create(dbs + "/big");
+        ObjectNode view =
+                (ObjectNode) Json.MAPPER.valueToTree(((DatabaseReply.Accepted) get(ACTORS.delete(id, true))).view());
+        get(CATALOG.databases()
+                .project(Json.MAPPER.convertValue(view.put("storage_bytes", 2_000_000), DatabaseView.class), 1));
+
+        try (TestApi limited = TestApi.serve(SERVICES, ROOT, TestApi.SETTINGS, KeptLimit.SETTING + " = 1MB")) {
+            assertRefused(409, limited, "PUT", dbs + "/next", "{}", "take 2 MB, and the limit is 1MB");
+            send(201, limited, "PUT", tenant("roomy") + "/dbs/next", "{}");
+            assertEquals(List.of(id), ids(API, dbs + "?deleted=true"));
+            send(202, "DELETE", dbs + "/big?purge=true");
+            send(201, limited, "PUT", dbs + "/next", "{}");
+        }
+    }
+
+    @Test
+    void theEndOfAProtectionRemovesAnExpiryThatHasPassedAndAnAmbiguousOneIsRefused() {
+        String shop = tenant("overdue") + "/dbs/shop";
+        String id = send(201, API, "PUT", shop, "{'protected':true,'expires_at':'in 1 month'}")
+                .text("id");
+        assertRefused(400, API, "PATCH", shop, "{'expires_at':'1M'}", "'1 month' or '1 minute'");
+        assertRefused(400, API, "PATCH", shop, "{'history_retention':'1M'}", "'1 month' or '1 minute'");
+        get(ACTORS.change(
+                id,
+                ACTORS.spec(id).tunables().with(new Retention(Duration.ZERO, Optional.of(Instant.EPOCH))),
+                Optional.empty()));
+
+        assertTrue(send(200, API, "PATCH", shop, "{'protected':false}")
+                .json()
+                .path("expires_at")
+                .isNull());
     }
 
     @Test

@@ -64,6 +64,8 @@ final class FakeDatabases implements Databases, Histories {
 
     private final Map<String, Known> known = new ConcurrentHashMap<>();
 
+    private final Map<String, Instant> deletedAt = new ConcurrentHashMap<>();
+
     /** What each database was last restored from, by its id. */
     final Map<String, Copy> restored = new ConcurrentHashMap<>();
 
@@ -229,6 +231,7 @@ final class FakeDatabases implements Databases, Histories {
         known.put(databaseId, hidden);
         Instant now = Instant.now();
         ObjectNode json = Json.MAPPER.valueToTree(view(hidden));
+        deletedAt.put(databaseId, now);
         json.put("deleted_at", now.toString())
                 .put("purge_at", now.plusSeconds(3600).toString());
         return done(new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1));
@@ -236,11 +239,19 @@ final class FakeDatabases implements Databases, Histories {
 
     @Override
     public CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
-        return to(databaseId, "deleting");
+        return to(databaseId, "deleting").thenApply(reply -> {
+            if (!(reply instanceof DatabaseReply.Accepted accepted && deletedAt.containsKey(databaseId))) {
+                return reply;
+            }
+            ObjectNode json = Json.MAPPER.valueToTree(accepted.view());
+            json.put("deleted_at", String.valueOf(deletedAt.get(databaseId)));
+            return new DatabaseReply.Accepted(Json.MAPPER.convertValue(json, DatabaseView.class), 1);
+        });
     }
 
     @Override
-    public CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
+    public CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletion) {
+        deletedAt.remove(spec.databaseId());
         return to(new Known(spec, "stopped"));
     }
 }

@@ -11,8 +11,11 @@ import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingStatements;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,7 +42,8 @@ class SiblingApiTest {
                 services,
                 TestApi.SETTINGS,
                 new CatalogRequestServices(api.kit().system(), services),
-                SqlRoutes.with(api.kit().system(), services));
+                SqlRoutes.with(api.kit().system(), services),
+                new KeptLimit(Optional.empty()));
         return new SiblingStatements(
                         new SiblingContext(services.catalog(), services.databases(), shared, () -> true, enabled))
                 .answer(request, repeated)
@@ -81,6 +85,35 @@ class SiblingApiTest {
         assertEquals("42P04", state(request("2", Kind.CREATE, "second"), true, true));
         assertEquals("ok", state(request("3", Kind.DROP, "gone"), true, true));
         assertEquals("3D000", state(request("4", Kind.DROP, "gone"), true, false));
+    }
+
+    @Test
+    void givenADropThatALostNodeCompleted_whenAnotherNodeGetsIt_thenALaterDatabaseOfThatNameStays() {
+        ((FakeDatabases) services.databases()).keeps = id -> CompletableFuture.completedStage(true);
+        assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, false));
+        String notice = answer(request("2", Kind.DROP, "second"), true, false)
+                .message()
+                .orElseThrow()
+                .text();
+        assertTrue(notice.startsWith("database \"second\" can be undeleted until 2"), notice);
+        assertEquals("ok", state(request("3", Kind.CREATE, "second"), true, false));
+
+        assertEquals("ok", state(request("2", Kind.DROP, "second"), true, true));
+        assertEquals("stopped", api.get("/v2/tenants/acme/dbs/second").text("state"));
+    }
+
+    @Test
+    void givenAProtectedDatabase_whenSqlDropsRenamesOrClosesIt_thenEachIsRefused() {
+        api.post("/v2/tenants/acme/dbs", "{\"name\":\"shop\",\"sql_managed\":true,\"protected\":true}");
+        for (SiblingRequest request : List.of(
+                request("1", Kind.DROP, "shop"),
+                new SiblingRequest("2", app, Kind.RENAME, "shop", Map.of("to", "old")),
+                new SiblingRequest("3", app, Kind.ALTER, "shop", Map.of("allow_connections", "false")),
+                new SiblingRequest("4", app, Kind.ALTER, "shop", Map.of("connection_limit", "0")))) {
+            assertEquals(
+                    "Database \"shop\" is protected.",
+                    answer(request, true, false).message().orElseThrow().detail());
+        }
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.spg99.testing.rules.Limits.HANG;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.model.Json;
 import java.io.IOException;
 import java.net.URI;
@@ -46,7 +47,13 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
     }
 
     static TestApi serve(ApiServices services, String key, ApiSettings settings) {
-        ActorTestKit kit = ActorTestKit.create();
+        return serve(services, key, settings, "");
+    }
+
+    /** @param config HOCON that overrides the defaults */
+    static TestApi serve(ApiServices services, String key, ApiSettings settings, String config) {
+        ActorTestKit kit = ActorTestKit.create(
+                ConfigFactory.parseString(config).withFallback(ActorTestKit.applicationTestConfig()));
         ApiPort port = HttpApi.start(kit.system(), settings, services)
                 .toCompletableFuture()
                 .join();

@@ -220,9 +220,14 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /**
      * @param force also while client connections are active
      * @param purge the data is not kept; an earlier release sends no such field, and keeps no data
+     * @param dropped SQL asks, so the data is kept for the {@linkplain DeletionPolicy#shortPeriod short period}
      */
-    public record Delete(boolean force, boolean purge, ActorRef<DatabaseReply> replyTo)
+    public record Delete(boolean force, boolean purge, boolean dropped, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {
+
+        public Delete(boolean force, boolean purge, ActorRef<DatabaseReply> replyTo) {
+            this(force, purge, false, replyTo);
+        }
 
         public Delete(boolean force, ActorRef<DatabaseReply> replyTo) {
             this(force, false, replyTo);

@@ -55,6 +55,11 @@ public interface Databases {
     /** Keeps the data if the {@link DeletionPolicy} says so. The view in the answer then has the time of the purge. */
     CompletionStage<DatabaseReply> delete(String databaseId, boolean force);
 
+    /** Like {@link #delete}, for {@code DROP DATABASE}, after which the data is kept for a shorter time. */
+    default CompletionStage<DatabaseReply> drop(String databaseId, boolean force) {
+        return delete(databaseId, force);
+    }
+
     /** Deletes a database for good, also one that is hidden. */
     default CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
         return delete(databaseId, force);

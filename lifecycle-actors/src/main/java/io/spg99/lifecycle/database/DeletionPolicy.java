@@ -1,7 +1,8 @@
 package io.spg99.lifecycle.database;
 
+import com.typesafe.config.Config;
 import io.spg99.lifecycle.model.Tunables;
-import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Durations;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,11 +23,31 @@ public record DeletionPolicy(Duration period, Function<String, CompletionStage<B
             new DeletionPolicy(Duration.ZERO, id -> CompletableFuture.completedStage(false));
 
     /** Tests and previews create and delete databases by the hundred. */
-    private static final Duration FOR_SHORT_LIVED = Duration.ofHours(1);
+    private static final Duration SHORT_PERIOD = Duration.ofHours(1);
 
+    /**
+     * Reads {@link #SETTING}. It also takes months and weeks, which HOCON lacks.
+     *
+     * @throws IllegalArgumentException if the value could be misread as a much shorter time
+     */
+    public static Duration configuredPeriod(Config config) {
+        String text = config.getString(SETTING).strip();
+        Durations.ambiguity(text).ifPresent(advice -> {
+            throw new IllegalArgumentException(SETTING + " is ambiguous: " + advice);
+        });
+        if (text.matches("0*[1-9]\\d*")) {
+            throw new IllegalArgumentException(SETTING + " needs a unit, as in '7 days': actual=" + text);
+        }
+        return Durations.parseWithUnit(text).orElseGet(() -> config.getDuration(SETTING));
+    }
+
+    /** Returns the period of a database that the API deletes. No setting of the database shortens it. */
     public Duration periodOf(Tunables settings) {
-        boolean shortLived = settings.retention().expiresAt().isPresent()
-                || Boolean.parseBoolean(DatabaseSetting.SQL_MANAGED.valueIn(settings.more()));
-        return shortLived && period.compareTo(FOR_SHORT_LIVED) > 0 ? FOR_SHORT_LIVED : period;
+        return period;
+    }
+
+    /** Returns the period of a database that SQL drops, or that reaches its expiry. */
+    public Duration shortPeriod() {
+        return period.compareTo(SHORT_PERIOD) > 0 ? SHORT_PERIOD : period;
     }
 }

@@ -85,10 +85,16 @@ public sealed interface InternalMessage extends Database.Command {
 
     /**
      * @param replyTo empty if the database has expired
+     * @param dropped SQL has asked
      * @param keeps the result of {@link DeletionPolicy#reserve}
      */
-    record DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, Outcome<Boolean> keeps)
-            implements InternalMessage {}
+    record DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, boolean dropped, Outcome<Boolean> keeps)
+            implements InternalMessage {
+
+        public DeletionReserved(Optional<ActorRef<DatabaseReply>> replyTo, Outcome<Boolean> keeps) {
+            this(replyTo, false, keeps);
+        }
+    }
 
     /** The pools' activity just after {@code generation} was lost, or while the quorum was unreachable. */
     record DemandInspected(int generation, Optional<PoolsEvent.Activity> activity) implements InternalMessage {}

@@ -176,6 +176,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> drop(String databaseId, boolean force) {
+        return ask(databaseId, replyTo -> new Database.Delete(force, false, true, replyTo), askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> purge(String databaseId, boolean force) {
         return ask(databaseId, replyTo -> new Database.Delete(force, true, replyTo), askTimeout);
     }

@@ -3,8 +3,10 @@ package io.spg99.lifecycle.database;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
@@ -25,11 +27,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletions that keep the data, their undoing, and the setting {@code protected}. */
 class DeletionsTest {
@@ -194,6 +200,29 @@ class DeletionsTest {
                 hidden.history().purgeAt());
         undelete(hidden);
         assertEquals(Optional.empty(), world.accepted().history().expiresAt());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void givenAnExpiryAndSqlManaged_whenDeleted_thenOnlyADropBySqlShortensThePeriod(boolean dropped) {
+        change(StoredSettings.with(expiringIn(Duration.ofDays(900)), DatabaseSetting.SQL_MANAGED, "true"));
+        world.database.tell(new Database.Delete(true, false, dropped, world.replies.getRef()));
+
+        DatabaseView hidden = awaitHidden();
+        assertEquals(
+                hidden.history().deletedAt().map(at -> at.plus(dropped ? Duration.ofHours(1) : PERIOD)),
+                hidden.history().purgeAt());
+    }
+
+    @Test
+    void givenTheOperatorsPeriod_thenMonthsAreReadAndWhatCouldBeMisreadIsRefused() {
+        Function<String, Duration> read = text ->
+                DeletionPolicy.configuredPeriod(ConfigFactory.parseString(DeletionPolicy.SETTING + " = " + text));
+        assertEquals(
+                List.of(Duration.ofDays(30), Duration.ofDays(7), Duration.ZERO, Duration.ofMillis(500)),
+                Stream.of("1 month", "7 days", "0", "500ms").map(read).toList());
+        assertThrows(IllegalArgumentException.class, () -> read.apply("1M"));
+        assertThrows(IllegalArgumentException.class, () -> read.apply("30"));
     }
 
     @Test

@@ -27,6 +27,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -71,7 +72,7 @@ public final class Deletions {
     public Step.Go onDelete(Existing database, Database.Delete request) {
         return answerIfDecided(database, request.purge(), request.replyTo())
                 .orElseGet(() -> request.force() || database.lifecycle() != Lifecycle.READY
-                        ? delete(database, request.purge(), Optional.of(request.replyTo()))
+                        ? delete(database, request)
                         : Step.act(() -> pools.inspectActivity(activity -> new DeleteInspected(request, activity))));
     }
 
@@ -80,7 +81,7 @@ public final class Deletions {
         return answerIfDecided(database, request.purge(), request.replyTo())
                 .or(() ->
                         refusalForClients(database, inspected).map(refusal -> actor.reply(request.replyTo(), refusal)))
-                .orElseGet(() -> delete(database, request.purge(), Optional.of(request.replyTo())));
+                .orElseGet(() -> delete(database, request));
     }
 
     /** Every step of a request asks this again, because other requests can come between the steps. */
@@ -117,19 +118,30 @@ public final class Deletions {
                 : delete(database, false, Optional.empty());
     }
 
+    private Step.Go delete(Existing database, Database.Delete request) {
+        Optional<ActorRef<DatabaseReply>> replyTo = Optional.of(request.replyTo());
+        return request.purge()
+                ? answered(removal.begin(reason(replyTo)), replyTo)
+                : delete(database, request.dropped(), replyTo);
+    }
+
+    private Duration period(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
+        return dropped || replyTo.isEmpty()
+                ? policy().shortPeriod()
+                : policy().periodOf(database.spec().tunables());
+    }
+
     /** @param replyTo empty if the database has expired */
-    private Step.Go delete(Existing database, boolean purge, Optional<ActorRef<DatabaseReply>> replyTo) {
+    private Step.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
         boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
                 && database.timelines().replacedAt().isEmpty();
-        if (purge
-                || neverUsable
-                || !policy().periodOf(database.spec().tunables()).isPositive()) {
+        if (neverUsable || !period(database, dropped, replyTo).isPositive()) {
             return answered(removal.begin(reason(replyTo)), replyTo);
         }
         return Step.act(() -> actor.context()
                 .pipeToSelf(
                         Outcome.attempt(() -> policy().reserve().apply(actor.id())),
-                        (keeps, failure) -> new DeletionReserved(replyTo, Outcome.of(keeps, failure))));
+                        (keeps, failure) -> new DeletionReserved(replyTo, dropped, Outcome.of(keeps, failure))));
     }
 
     public Step.Go onReserved(Existing database, DeletionReserved reserved) {
@@ -141,7 +153,9 @@ public final class Deletions {
                 .orElseGet(() -> switch (reserved.keeps()) {
                     case Outcome.Ok<Boolean> keeps ->
                         answered(
-                                keeps.value() ? hide(database, reason(replyTo)) : removal.begin(reason(replyTo)),
+                                keeps.value()
+                                        ? hide(database, period(database, reserved.dropped(), replyTo), reason(replyTo))
+                                        : removal.begin(reason(replyTo)),
                                 replyTo);
                     case Outcome.Failed<Boolean> failed ->
                         Step.act(() -> replyTo.ifPresentOrElse(
@@ -165,11 +179,11 @@ public final class Deletions {
                         .isPresent();
     }
 
-    private Step.Go hide(Existing database, String reason) {
+    private Step.Go hide(Existing database, Duration period, String reason) {
         Instant now = actor.now().truncatedTo(ChronoUnit.MILLIS);
         Step.Go stop = stopping.killForDeletion(database);
         List<DatabaseEvent> events = new ArrayList<>(stop.events());
-        events.add(new DatabaseHidden(now.plus(policy().periodOf(database.spec().tunables())), now));
+        events.add(new DatabaseHidden(now.plus(period), now));
         return new Step.Go(reason, events, state -> {
             demand.clearDeferredWake();
             pools.tell(new PoolsCommand.WriterGone(LeaseEvent.Reason.DELETED));

@@ -1,0 +1,42 @@
+package io.spg99.lifecycle.http;
+
+import com.typesafe.config.Config;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.settings.ByteLimit;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The operator's limit for the storage of one tenant's deleted databases. Past it, the tenant gets no new database.
+ * An early purge instead would let a leaked key destroy a deleted database, by filling and deleting others.
+ */
+record KeptLimit(Optional<Long> bytes) {
+
+    static final String SETTING = "spg99.lifecycle.max-kept-bytes";
+
+    static KeptLimit from(Config config) {
+        String text = config.getString(SETTING).strip();
+        return new KeptLimit(ByteLimit.SIZE.json(ByteLimit.SIZE
+                .parse(text)
+                .orElseThrow(() -> new IllegalArgumentException(
+                        SETTING + " must be " + ByteLimit.SIZE.rule() + ": actual=" + text))));
+    }
+
+    /** The maintenance databases are exempt, as they are from the plan. */
+    CompletionStage<Void> requireRoom(Catalog catalog, Tenant tenant, String name) {
+        if (bytes.isEmpty() || SiblingRows.MAINTENANCE.contains(name)) {
+            return CompletableFuture.completedStage(null);
+        }
+        return catalog.deleted().keptBytes(tenant.id()).thenAccept(kept -> {
+            if (kept > bytes.get()) {
+                throw ApiError.limitExceeded(
+                        ("the tenant's deleted databases take %d MB, and the limit is %s: wait until some"
+                                        + " are purged, as 'spg99 db list --deleted' shows, or ask the operator to purge them")
+                                .formatted(Math.ceilDiv(kept, 1_000_000), ByteLimit.SIZE.format(bytes.get())));
+            }
+        });
+    }
+}

@@ -77,6 +77,8 @@ test('a time is shown with its zone', () => {
 test('an expiry is in the future, or never', () => {
   assert.equal(parseExpiry(' ', now), null);
   assert.equal(parseExpiry('7d', now).time, now + 7 * DAY);
+  assert.equal(parseExpiry('1 month', now).time, now + 30 * DAY);
+  assert.equal(parseExpiry('in 3M', now), undefined);
   assert.equal(parseExpiry('in 2 hours', now).time, now + 2 * HOUR);
   assert.equal(parseExpiry('09:00', now).at, '2026-12-27T08:00:00.000Z');
   for (const text of ['2026-01-01', '2h ago', '0s', '7']) {

@@ -4,6 +4,7 @@ import io.spg99.client.Change.Kind;
 import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ final class ApplyCommand {
                 .option(
                         "--prune",
                         "Also delete the tenants and databases that the file does not name, except branches.")
-                .option("-y, --yes", "Do not ask for confirmation before --prune deletes.")
+                .option("-y, --yes", "Do not ask before databases or history are deleted.")
                 .examples("-f platform.yaml", "-f platform.yaml --prune --dry-run");
     }
 
@@ -51,6 +52,7 @@ final class ApplyCommand {
             call.caller().say("Nothing to change on " + server + ".");
             return;
         }
+        remindOfDeleted(call, changes);
         if (call.has("--dry-run")) {
             call.caller().say("Nothing was changed on " + server + ": this is a dry run.");
             return;
@@ -60,15 +62,37 @@ final class ApplyCommand {
         if (!doomed.isEmpty()) {
             call.confirm("Delete %s on %s and all their data?".formatted(String.join(", ", doomed), server));
         }
+        changes.stream()
+                .filter(change -> change.kind() == Kind.CHANGE_DATABASE)
+                .forEach(change ->
+                        HistoryRetention.askBeforeShortening(call, DatabaseName.parse(change.name()), change.body()));
         make(call, changes);
         call.caller().say("Changes made on %s: %d.".formatted(server, changes.size()));
+    }
+
+    /** A file that names a deleted database gets an empty one, which its user may not expect. */
+    private static void remindOfDeleted(Call call, List<Change> changes) {
+        Map<String, List<Json>> kept = new HashMap<>();
+        changes.stream()
+                .filter(change -> change.kind() == Kind.CREATE_DATABASE)
+                .map(change -> DatabaseName.parse(change.name()))
+                .forEach(name -> KeptDatabases.reminder(
+                                kept.computeIfAbsent(name.tenant(), tenant -> KeptDatabases.of(call.api(), tenant)),
+                                name)
+                        .ifPresent(call.caller()::say));
     }
 
     private static void make(Call call, List<Change> changes) {
         int made = 0;
         for (Change change : changes) {
             try {
-                call.api().call(change.kind().method, change.path(), change.body());
+                Json answer = call.api().call(change.kind().method, change.path(), change.body());
+                if (change.kind() == Kind.DELETE_DATABASE) {
+                    KeptDatabases.sayHowLong(call, DatabaseName.parse(change.name()), answer);
+                } else if (change.kind() == Kind.DELETE_TENANT
+                        && !change.details().isEmpty()) {
+                    KeptDatabases.sayHowLong(call, answer);
+                }
             } catch (Failure e) {
                 throw e.about(change.title())
                         .with("%d of %d changes were made; run the command again for the rest"
@@ -101,14 +125,18 @@ final class ApplyCommand {
             }
             // A file cannot declare a branch, so its silence about one means nothing.
             databases.values().removeIf(database -> !database.get("parent").isNull());
-            for (String name : living(databases)) {
+            for (Json database : living(databases)) {
                 deletions.add(new Change(
-                        Kind.DELETE_DATABASE, tenant.name() + "/" + name, "", path + Api.path(name), Json.NULL));
+                        Kind.DELETE_DATABASE,
+                        tenant.name() + "/" + database.get("name").text(),
+                        "",
+                        DeletionCommands.pathById(database),
+                        Json.NULL));
             }
         }
         if (prune) {
             changes.addAll(deletions);
-            living(tenants).forEach(name -> changes.add(tenantDeletion(api, name)));
+            living(tenants).forEach(tenant -> changes.add(tenantDeletion(api, tenant)));
         }
         return changes;
     }
@@ -134,11 +162,14 @@ final class ApplyCommand {
         return new DesiredState.Database(database.name(), settings);
     }
 
-    private static Change tenantDeletion(Api api, String name) {
-        String path = Api.path("v2", "tenants", name);
-        List<String> lost = living(byName(api.all(path + "/dbs")));
+    private static Change tenantDeletion(Api api, Json tenant) {
+        String name = tenant.get("name").text();
+        List<String> lost = living(byName(api.all(Api.path("v2", "tenants", name, "dbs")))).stream()
+                .map(database -> database.get("name").text())
+                .toList();
         String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
-        return new Change(Kind.DELETE_TENANT, name, details, path + "?cascade=true", Json.NULL);
+        return new Change(
+                Kind.DELETE_TENANT, name, details, TenantCommands.pathById(tenant) + "?cascade=true", Json.NULL);
     }
 
     private static Optional<Change> difference(String tenant, DesiredState.Database wanted, @Nullable Json found) {
@@ -173,11 +204,8 @@ final class ApplyCommand {
         return object.get("state").text().equals("deleting");
     }
 
-    private static List<String> living(Map<String, Json> objects) {
-        return objects.entrySet().stream()
-                .filter(object -> !isDeleting(object.getValue()))
-                .map(Map.Entry::getKey)
-                .toList();
+    private static List<Json> living(Map<String, Json> objects) {
+        return objects.values().stream().filter(object -> !isDeleting(object)).toList();
     }
 
     private static Map<String, Json> byName(List<Json> objects) {

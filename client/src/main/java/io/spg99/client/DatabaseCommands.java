@@ -60,7 +60,7 @@ final class DatabaseCommands {
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
-                        .option("-y, --yes", "Do not ask before a change drops replication slots.")
+                        .option("-y, --yes", "Do not ask before a change discards history or replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
                                 "acme/shop --autoscale on --max-profile L3",
@@ -243,7 +243,16 @@ final class DatabaseCommands {
             OperationCommands.askBeforeLosses(
                     call, "logical_replication_off", "Turn logical replication of %s off?".formatted(call.database()));
         }
+        HistoryRetention.askBeforeShortening(call, call.database(), settings);
+        boolean unprotects =
+                settings.has("protected") && !settings.get("protected").isTrue() && !settings.has("expires_at");
+        Json expiry = unprotects ? call.api().get(call.database().path()).get("expires_at") : Json.NULL;
         Json changed = call.api().call("PATCH", call.database().path(), settings);
+        if (!expiry.isNull() && changed.get("expires_at").isNull()) {
+            call.caller()
+                    .say("Its expiry passed at %s, while it was protected. It no longer expires."
+                            .formatted(expiry.text()));
+        }
         if (settings.has("logical_replication")
                 && !changed.get("logical_replication").isTrue()) {
             changed.get("slots")

@@ -1,15 +1,11 @@
 package io.spg99.client;
 
 import io.spg99.settings.DatabaseSetting;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
 /** {@code spg99 db delete}, {@code db undelete} and {@code db list --deleted}. */
 final class DeletionCommands {
-
-    private static final String PURGE_AT = "purge_at";
 
     private DeletionCommands() {}
 
@@ -50,7 +46,7 @@ final class DeletionCommands {
                         found,
                         "DATABASE=tenant/name",
                         "DELETED=deleted_at",
-                        "KEPT UNTIL=" + PURGE_AT,
+                        "KEPT UNTIL=" + KeptDatabases.PURGE_AT,
                         "STORAGE=storage_bytes",
                         "ID=id");
         if (found.isEmpty()) {
@@ -101,7 +97,7 @@ final class DeletionCommands {
         // The session that has cleaned the source may still count as a client.
         boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
         String force = call.has("--force") || following ? "true" : "";
-        String path = Api.query(name.path(), "force", force, "purge", purge ? "true" : "");
+        String path = Api.query(pathById(database), "force", force, "purge", purge ? "true" : "");
         // An earlier deletion may have ended since the database was read.
         Json deleted = call.has("--if-exists")
                 ? call.api().deleteIfExists(path).orElse(database)
@@ -112,16 +108,17 @@ final class DeletionCommands {
         if (!staying.isEmpty()) {
             call.caller().say(staying);
         }
-        if (!deleted.get(PURGE_AT).isNull()) {
-            call.caller()
-                    .say("'spg99 db undelete %s' brings it back until %s."
-                            .formatted(
-                                    name,
-                                    Instant.parse(deleted.get(PURGE_AT).text()).truncatedTo(ChronoUnit.SECONDS)));
-        } else if (deleted.has(PURGE_AT) && !purge) {
-            call.caller().say("This deletion is final.");
+        if (!purge) {
+            KeptDatabases.sayHowLong(call, name, deleted);
         }
         call.output().one(deleted);
+    }
+
+    /** A request that names the ID cannot reach another database, also if it is sent again after a lost answer. */
+    static String pathById(Json database) {
+        return new DatabaseName(
+                        database.get("tenant").text(), database.get("id").text())
+                .path();
     }
 
     /** Fails before anybody is asked to confirm what the server would refuse. */
@@ -134,9 +131,7 @@ final class DeletionCommands {
     }
 
     private static Optional<Json> lastDeleted(Call call, DatabaseName name) {
-        String list = Api.query(name.listPath(), "deleted", "true");
-        return call.api().find(list).stream()
-                .flatMap(firstPage -> call.api().all(list).stream())
+        return KeptDatabases.of(call.api(), name.tenant()).stream()
                 .filter(database -> database.get("name").text().equals(name.database())
                         || database.get("id").text().equals(name.database()))
                 .findFirst();
@@ -144,13 +139,23 @@ final class DeletionCommands {
 
     /** The request names the ID, so that it cannot hit a database that has taken the name meanwhile. */
     private static void purgeDeleted(Call call, DatabaseName name, Json database) {
+        String id = database.get("id").text();
+        // The whole command may be a repetition.
+        if (database.get("purge_needs_id").isTrue() && !name.database().equals(id)) {
+            throw Failure.failed(
+                    ("nothing was purged, because this could be a repeated command for a later database of this name:"
+                                    + " 'spg99 db delete %s/%s --purge' purges the one that was deleted at %s")
+                            .formatted(
+                                    name.tenant(),
+                                    id,
+                                    database.get("deleted_at").text()));
+        }
         call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
                 .formatted(
                         name,
                         call.api().server().url(),
                         database.get("deleted_at").text()));
-        String path = new DatabaseName(name.tenant(), database.get("id").text()).path();
-        call.output().one(call.api().call("DELETE", Api.query(path, "purge", "true"), Json.NULL));
+        call.output().one(call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL));
     }
 
     /** Returns a sentence, or nothing if the database has no branches. */

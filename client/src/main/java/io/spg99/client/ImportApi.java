@@ -83,9 +83,7 @@ final class ImportApi implements Platform {
                 if (database.get(FIELD).isNull()) {
                     throw Failure.failed("another import has just completed " + name);
                 }
-                // By its ID, so that it cannot be a newer database of the same name.
-                String path = new DatabaseName(name.tenant(), database.get("id").text()).path();
-                call.api().call("DELETE", Api.query(path, "force", "true"), Json.NULL);
+                call.api().call("DELETE", Api.query(DeletionCommands.pathById(database), "force", "true"), Json.NULL);
             }
             Watch.gone(call, database);
         });

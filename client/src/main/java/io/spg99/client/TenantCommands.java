@@ -73,10 +73,9 @@ final class TenantCommands {
         String cascade = call.has("--cascade") ? "true" : "";
         String purge = call.has("--purge") ? "true" : "";
         // A purge also finds a tenant that is deleted already.
-        boolean exists = !(purge.isEmpty()
-                        ? call.api().get(path(call))
-                        : call.api().find(path(call)).orElse(Json.NULL))
-                .isNull();
+        Json tenant = purge.isEmpty()
+                ? call.api().get(path(call))
+                : call.api().find(path(call)).orElse(Json.NULL);
         call.confirm("Delete tenant %s%s on %s%s?"
                 .formatted(
                         call.argument(0),
@@ -84,14 +83,19 @@ final class TenantCommands {
                         call.api().server().url(),
                         purge.isEmpty() ? "" : ", and remove all its data for good"));
         List<Json> databases =
-                cascade.isEmpty() || !exists ? List.of() : call.api().all(path(call) + "/dbs");
-        call.output()
-                .one(call.api().call("DELETE", Api.query(path(call), "cascade", cascade, "purge", purge), Json.NULL));
+                cascade.isEmpty() || tenant.isNull() ? List.of() : call.api().all(path(call) + "/dbs");
+        String path = tenant.isNull() ? path(call) : pathById(tenant);
+        Json deleted = call.api().call("DELETE", Api.query(path, "cascade", cascade, "purge", purge), Json.NULL);
+        call.output().one(call.output().isTable() ? withoutSecrets(Json.parse(deleted.line())) : deleted);
         FollowCommands.sayWhatRemains(call, databases);
         if (purge.isEmpty() && !databases.isEmpty()) {
-            call.caller()
-                    .say("'spg99 db list --deleted' shows which of its databases can be undeleted, and until when.");
+            KeptDatabases.sayHowLong(call, deleted);
         }
+    }
+
+    /** See {@link DeletionCommands#pathById}. */
+    static String pathById(Json tenant) {
+        return Api.path("v2", "tenants", tenant.get("id").text());
     }
 
     private static void rotate(Call call) {

@@ -71,8 +71,11 @@ final class Times {
         return point(option, text).or(() -> span(text, "^-| AGO$").map(now::minus));
     }
 
-    /** @throws Failure if the text is neither a point in time nor a duration */
+    /** @throws Failure if the text is neither a point in time nor a duration, or is ambiguous */
     Instant after(String option, String text) {
+        Durations.ambiguity(text).ifPresent(advice -> {
+            throw Failure.wrongCall("%s %s: %s".formatted(option, text, advice));
+        });
         return point(option, text)
                 .or(() -> span(text, "^(?:\\+|IN )").map(now::plus))
                 .orElseThrow(() ->

@@ -102,7 +102,7 @@ class ApplyTest {
         platform.add("acme", "preview");
         platform.find("acme", "preview").orElseThrow().with("parent", "shop");
         apply("tenants: {acme: {databases: [shop]}, demo: {databases: [app]}}", "--prune", "--yes");
-        assertEquals(List.of("DELETE /v2/tenants/acme/dbs/old"), platform.changes);
+        assertEquals(List.of("DELETE /v2/tenants/acme/dbs/id-old"), platform.changes);
     }
 
     @Test
@@ -138,7 +138,7 @@ class ApplyTest {
 
         assertEquals(0, apply(FILE, "--prune", "--yes").exitCode());
         assertTrue(platform.changes.containsAll(
-                List.of("DELETE /v2/tenants/acme/dbs/old", "DELETE /v2/tenants/demo?cascade=true")));
+                List.of("DELETE /v2/tenants/acme/dbs/id-old", "DELETE /v2/tenants/id-demo?cascade=true")));
         assertEquals("", apply(FILE, "--prune", "--yes").out());
         assertEquals(Failure.FAILED, apply("tenants: []", "--prune", "--yes").exitCode());
     }

@@ -68,7 +68,7 @@ class CommandsTest {
                 Json.parse(platform.run("-ojson", "db", "list", "demo").out())
                         .items()
                         .size());
-        assertTrue(platform.run("db", "list", "--output=yaml").out().contains("- id: acmeshop\n  name: shop\n"));
+        assertTrue(platform.run("db", "list", "--output=yaml").out().contains("- id: id-shop\n  name: shop\n"));
     }
 
     @Test
@@ -122,7 +122,7 @@ class CommandsTest {
                 idle_timeout     5m
 
                 Details:
-                id                  acmeshop
+                id                  id-shop
                 min_profile         L1
                 min_profile_chosen  no
                 max_profile         L1

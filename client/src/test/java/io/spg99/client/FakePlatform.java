@@ -85,7 +85,7 @@ final class FakePlatform implements AutoCloseable {
 
     Json database(String tenant, String name) {
         return Json.object()
-                .with("id", tenant + name)
+                .with("id", "id-" + name)
                 .with("name", name)
                 .with("tenant", tenant)
                 .with("size", "L1")
@@ -99,6 +99,10 @@ final class FakePlatform implements AutoCloseable {
                 .with("last_error", Json.NULL);
     }
 
+    private static Json tenant(String name) {
+        return Json.object().with("id", "id-" + name).with("name", name);
+    }
+
     private Map<String, Json> databases(String tenant) {
         return tenants.getOrDefault(tenant, Map.of());
     }
@@ -109,7 +113,8 @@ final class FakePlatform implements AutoCloseable {
 
     private void handle(HttpExchange exchange) throws IOException {
         String method = exchange.getRequestMethod();
-        String path = exchange.getRequestURI().getPath();
+        // An ID is the name after "id-", and means the same object.
+        String path = exchange.getRequestURI().getPath().replace("/id-", "/");
         String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
         Api.Answer answer = answers.get(path);
         if (answer == null) {
@@ -138,7 +143,7 @@ final class FakePlatform implements AutoCloseable {
             case "GET 3" ->
                 path[2].equals("tenants")
                         ? page(tenants.keySet().stream()
-                                .map(name -> Json.object().with("name", name))
+                                .map(FakePlatform::tenant)
                                 .toList())
                         : new Api.Answer(200, DESCRIPTION);
             case "POST 3" -> {
@@ -175,8 +180,7 @@ final class FakePlatform implements AutoCloseable {
                 databases(path[3]).put(name, made);
                 yield good(201, made);
             }
-            case "GET 4" ->
-                tenants.containsKey(path[3]) ? good(200, Json.object().with("name", path[3])) : missing();
+            case "GET 4" -> tenants.containsKey(path[3]) ? good(200, tenant(path[3])) : missing();
             case "DELETE 4" -> {
                 tenants.remove(path[3]);
                 yield good(202, Json.object().with("name", path[3]));

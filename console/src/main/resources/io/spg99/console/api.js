@@ -125,9 +125,10 @@ export async function patch(path, body, tag) {
   return { value: await response.json(), tag: response.headers.get('ETag') ?? '*' };
 }
 
-/** @param {string} path */
+/** @param {string} path @returns {Promise<any>} the answer, if it has a body */
 export async function remove(path) {
-  await send('DELETE', path);
+  const response = await send('DELETE', path);
+  return response.status === 204 ? undefined : response.json();
 }
 
 /**

@@ -116,7 +116,7 @@ export async function keepPreview(preview) {
 
 /** @param {Database} preview */
 export function deletePreview(preview) {
-  return remove(`${pathOf(preview)}?force=true`);
+  return remove(`${pathOf({ ...preview, name: preview.id })}?force=true`);
 }
 
 /** @param {Database} preview @param {string} next the address to go to afterwards */

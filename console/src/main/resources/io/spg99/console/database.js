@@ -80,15 +80,8 @@ let declared;
 const ELSEWHERE = ['replicas', 'logical_replication'];
 
 /** Returns a field as the API takes it. An empty field means none. @param {HTMLInputElement} field */
-function settingOf({ name, type, checked, value }) {
-  if (name !== 'expires_at') {
-    return type === 'checkbox' ? checked : value || null;
-  }
-  const expiry = parseExpiry(value, serverTime());
-  if (expiry === undefined) {
-    throw new Refusal(t('expiry_unreadable'));
-  }
-  return expiry?.at ?? null;
+function settingOf({ type, checked, value }) {
+  return type === 'checkbox' ? checked : value || null;
 }
 
 export class DatabasePage {
@@ -445,24 +438,36 @@ export class DatabasePage {
     event.preventDefault();
     const form = /** @type {HTMLFormElement} */ (event.target);
     return attempt(async () => {
-      const settings = Object.fromEntries([...this.touched].map((name) => [name, settingOf(form[name])]));
-      try {
-        const { value, tag } = await patch(this.path, settings, this.tag);
-        this.show(value);
-        this.tag = tag;
-        this.touched.clear();
-        form.reset();
-        say(t('saved'));
-      } catch (error) {
-        if (!(error instanceof ApiError && error.status === 412)) {
-          throw error;
-        }
-        this.touched.clear();
-        await this.load();
-        form.reset();
-        say(t('changed_meanwhile'), true);
-      }
+      const { expiryOf, saveRetention } = await import('./retention.js');
+      const settings = Object.fromEntries(
+        [...this.touched].map((name) => [name, name === 'expires_at' ? expiryOf(form[name].value, 'expiry_unreadable') : settingOf(form[name])]),
+      );
+      const { database, tag } = this;
+      const typed = String(settings.history_retention ?? '');
+      const retention = /^\s*default\s*$/i.test(typed) ? declared?.find(({ name }) => name === 'history_retention')?.default : typed;
+      const send = () => this.send(form, settings, tag);
+      await (database && retention ? saveRetention(database, String(retention), send) : send());
     });
+  }
+
+  /** @param {HTMLFormElement} form @param {object} settings @param {string} shownTag */
+  async send(form, settings, shownTag) {
+    try {
+      const { value, tag } = await patch(this.path, settings, shownTag);
+      this.show(value);
+      this.tag = tag;
+      this.touched.clear();
+      form.reset();
+      say(t('saved'));
+    } catch (error) {
+      if (!(error instanceof ApiError && error.status === 412)) {
+        throw error;
+      }
+      this.touched.clear();
+      await this.load();
+      form.reset();
+      say(t('changed_meanwhile'), true);
+    }
   }
 
   /** @returns {boolean} whether the form has changes that are not saved */

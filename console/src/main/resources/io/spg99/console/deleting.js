@@ -1,9 +1,15 @@
 // The dialog that deletes a database.
 
 import { get, pathOf, remove } from './api.js';
+import { moment } from './format.js';
 import { askByName, say } from './ui.js';
 import { t } from './words.js';
 import './words-deleting.js';
+
+/** Says until when a deleted database is kept. @param {{name: string, purge_at: string | null}} deleted */
+export function keptText({ name, purge_at: until }) {
+  return until ? t('deleting_kept', { name, until: moment(until) }) : t('deleting_final', { name });
+}
 
 /**
  * @param {import('./types.js').Database} database
@@ -28,8 +34,8 @@ export async function askToDelete(database, then) {
     hint: hints.filter(Boolean).join(' '),
     name: database.name,
     work: async () => {
-      await remove(`${pathOf(database)}?force=true`);
-      say(t('deleting_database', database));
+      // With the ID, the request cannot reach another database that has taken the name since the page was shown.
+      say(keptText(await remove(`${pathOf({ ...database, name: database.id })}?force=true`)));
       then();
     },
   });

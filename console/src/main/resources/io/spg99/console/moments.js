@@ -24,6 +24,9 @@ const UNITS = [
   [/^(w|weeks?|нед|недел[иьюя])$/, 7 * DAY],
 ];
 
+/** A period may have these too. A moment may not, because their length varies. @type {[RegExp, number][]} */
+const PERIOD_UNITS = [...UNITS, [/^(mos?|mons?|months?|мес|месяц(а|ев)?)$/, 30 * DAY], [/^(y|yrs?|years?|года?|лет)$/, 365 * DAY]];
+
 /** @type {Record<string, number>} */
 const DAYS = { yesterday: -1, today: 0, tomorrow: 1, вчера: -1, сегодня: 0, завтра: 1 };
 
@@ -64,7 +67,7 @@ export function parseMoment(typed, now) {
   if (isLsn(text)) {
     return { at: text.toUpperCase().replace(/\b0+\B/g, '') };
   }
-  const span = parseSpan(/^(.+) (?:ago|назад)$/.exec(text)?.[1] ?? '');
+  const span = parseSpan(/^(.+) (?:ago|назад)$/.exec(text)?.[1] ?? '', UNITS);
   return span === undefined ? parseTime(text, now, -1) : momentAt(Math.floor((now - span) / 1000) * 1000);
 }
 
@@ -82,7 +85,12 @@ export function parseExpiry(typed, now) {
   }
   const span = parseSpan(text.replace(/^(in|через) /, ''));
   const expiry = span === undefined ? parseTime(text, now, 1) : momentAt(now + span);
-  return expiry && expiry.time > now ? expiry : undefined;
+  return expiry && !isAmbiguous(typed) && expiry.time > now ? expiry : undefined;
+}
+
+/** `1M` is a month in some tools and a minute in others. @param {string} typed */
+export function isAmbiguous(typed) {
+  return /^\D*\d+ *[MМ]\s*$/.test(typed);
 }
 
 /** @param {string} text */
@@ -91,9 +99,9 @@ function normalized(text) {
 }
 
 /** @param {string} text like `1h30m` or `10 minutes` @returns {number | undefined} milliseconds */
-function parseSpan(text) {
+export function parseSpan(text, units = PERIOD_UNITS) {
   const parts = [...text.matchAll(AMOUNT)];
-  const span = parts.reduce((sum, [, amount, unit]) => sum + Number(amount.replace(',', '.')) * (UNITS.find(([names]) => names.test(unit))?.[1] ?? NaN), 0);
+  const span = parts.reduce((sum, [, amount, unit]) => sum + Number(amount.replace(',', '.')) * (units.find(([names]) => names.test(unit))?.[1] ?? NaN), 0);
   return text && parts.map(([whole]) => whole).join('') === text && span < 36_500 * DAY ? Math.round(span) : undefined;
 }
 

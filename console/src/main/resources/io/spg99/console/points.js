@@ -1,11 +1,12 @@
 // Lists, creates, changes and deletes the restore points of a database.
 
 import { html, nothing } from 'lit-html';
-import { get, patch, pathOf, post, remove, serverTime } from './api.js';
+import { get, patch, pathOf, post, remove } from './api.js';
 import { moment, size } from './format.js';
 import { momentView } from './history-texts.js';
-import { localText, parseExpiry } from './moments.js';
+import { localText } from './moments.js';
 import { awaitEnd } from './outcome.js';
+import { expiryOf } from './retention.js';
 import { may } from './rights.js';
 import { ask, Refusal, update, why } from './ui.js';
 import { t } from './words.js';
@@ -54,7 +55,7 @@ export class RestorePoints {
         <label>${t('name')}<input name="name" required maxlength="63" autocomplete="off" spellcheck="false" autofocus /><small>${t('point_name_rule')}</small></label>
         ${expiryView(null)}`,
       work: async (form) => {
-        const point = await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryOf(form) });
+        const point = await post(this.path, { name: form.get('name'), at: chosen.at, expires_at: expiryIn(form) });
         this.load();
         const record = point.state === 'ready' ? undefined : await awaitEnd(point);
         await this.load();
@@ -72,7 +73,7 @@ export class RestorePoints {
       action: t('save'),
       view: () => expiryView(point.expires_at),
       work: async (form) => {
-        await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryOf(form) }, '*');
+        await patch(`${this.path}/${encodeURIComponent(point.name)}`, { expires_at: expiryIn(form) }, '*');
         await this.load();
       },
     });
@@ -136,10 +137,6 @@ function expiryView(time) {
 }
 
 /** @param {FormData} form */
-function expiryOf(form) {
-  const expiry = parseExpiry(String(form.get('expires_at')), serverTime());
-  if (expiry === undefined) {
-    throw new Refusal(t('point_expiry_hint'));
-  }
-  return expiry?.at ?? null;
+function expiryIn(form) {
+  return expiryOf(String(form.get('expires_at')), 'point_expiry_hint');
 }

@@ -15,6 +15,9 @@ import './words-access.js';
 
 const SHOWN = 100;
 
+/** The message after a deletion names this many databases. */
+const NAMED = 3;
+
 /** @param {Tenant} tenant */
 function pathTo(tenant) {
   return `/v2/tenants/${encodeURIComponent(tenant.name)}`;
@@ -147,8 +150,11 @@ export class TenantsPage {
       hint: t('delete_tenant_hint', tenant),
       name: tenant.name,
       work: async () => {
-        await remove(`${pathTo(tenant)}?cascade=true`);
-        say(t('deleting_tenant', tenant));
+        const { keptText } = await import('./deleting.js');
+        const { databases = [], databases_not_listed: more = 0 } = await remove(`${pathTo({ ...tenant, name: tenant.id })}?cascade=true`);
+        const others = Math.max(0, databases.length - NAMED) + more;
+        const sentences = [t('deleting_tenant', tenant), ...databases.slice(0, NAMED).map(keptText), others > 0 && t('deleting_others', { count: others })];
+        say(sentences.filter(Boolean).join(' '));
         this.load();
       },
     });

@@ -33,15 +33,22 @@ final class Branches {
                 .setAll(JsonApi.pick(made, "branched_at", "expires_at"));
     }
 
-    /** @param otherwise tells the agent what to do if the database is not such a branch */
-    void requireOwn(Database database, String otherwise) {
-        if (!ids.contains(api.get(database.path()).path("id").asText())) {
+    /**
+     * Returns the branch's ID.
+     *
+     * @param otherwise tells the agent what to do if the database is not such a branch
+     */
+    String requireOwn(Database database, String otherwise) {
+        String id = api.get(database.path()).path("id").asText();
+        if (!ids.contains(id)) {
             throw new ToolFailure("%s is not a branch that this server has created: %s".formatted(database, otherwise));
         }
+        return id;
     }
 
-    void delete(Database branch) {
-        requireOwn(branch, "the user can delete it with 'spg99 db delete'");
-        api.delete(branch.path() + "?force=true");
+    /** Returns {@code purge_at}, unless the deletion is final. */
+    ObjectNode delete(Database branch) {
+        String id = requireOwn(branch, "the user can delete it with 'spg99 db delete'");
+        return JsonApi.pick(api.delete(branch.listPath() + "/" + id + "?force=true"), "purge_at");
     }
 }

@@ -82,8 +82,8 @@ record JsonApi(ApiCalls calls) {
         }
     }
 
-    void delete(String path) {
-        calls.send("DELETE", path, "");
+    ObjectNode delete(String path) {
+        return parse(calls.send("DELETE", path, ""));
     }
 
     /** Creates a branch or a restore point, and waits until it can be used. */

@@ -92,8 +92,7 @@ final class WriteTools {
     private ObjectNode deleteBranch(JsonNode arguments) {
         Database branch = branch(arguments);
         migrations.forget(branch);
-        branches.delete(branch);
-        return JsonApi.object().put("deleted", branch.toString());
+        return JsonApi.object().put("deleted", branch.toString()).setAll(branches.delete(branch));
     }
 
     private ObjectNode writeSql(JsonNode arguments) {

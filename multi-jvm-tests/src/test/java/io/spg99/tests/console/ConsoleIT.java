@@ -138,6 +138,17 @@ class ConsoleIT {
         browser.see(".happenings .change", "Maximum profile: L3");
         browser.see(".happenings .change", "Maximum profile: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
 
+        browser.write("input[name=history_retention]", "1M");
+        browser.click("button", "Save");
+        browser.see(".message", "1M can mean months or minutes");
+        browser.write("input[name=history_retention]", "0");
+        browser.click("button", "Save");
+        browser.see("dialog", "of history for good");
+        assertEquals(
+                "1d", api.database("demo", "shop").path("history_retention").asText());
+        browser.click("dialog button", "Shorten");
+        browser.see(".happenings .change", "History retention: 1d");
+
         browser.click("button", "Stop");
         browser.see(".now .state", "Asleep");
         browser.click("button", "Delete");
@@ -147,6 +158,7 @@ class ConsoleIT {
         browser.write("dialog input[name=sure]", "shop");
         assertEquals(List.of(), browser.complaints());
         browser.click("dialog button", "Delete");
+        browser.see(".message", "It can be undeleted until ");
         browser.see("h1", "Databases");
         api.awaitDatabase(
                 "demo", "shop", Limits.HANG, json -> json.path("error").asText().equals("NotFound"));

@@ -1,0 +1,65 @@
+// Reads the settings that decide when data is deleted, and asks before a change discards history.
+
+import { html } from 'lit-html';
+import { get, pathOf, serverTime } from './api.js';
+import { retentionText } from './history-texts.js';
+import { DAY, HOUR, isAmbiguous, localText, parseExpiry, parseSpan } from './moments.js';
+import { ask, Refusal } from './ui.js';
+import { t } from './words.js';
+
+/** @param {string} typed */
+function requireClear(typed) {
+  if (isAmbiguous(typed)) {
+    throw new Refusal(t('ambiguous_span', { amount: /\d+/.exec(typed)?.[0] }));
+  }
+}
+
+/** @param {string} typed @param {string} hint the name of the text for an unreadable value @returns {string | null} */
+export function expiryOf(typed, hint) {
+  requireClear(typed);
+  const expiry = parseExpiry(typed, serverTime());
+  if (expiry === undefined) {
+    throw new Refusal(t(hint));
+  }
+  return expiry?.at ?? null;
+}
+
+/** Also reads the form of ISO 8601, as the server does. @param {string} text @returns {number | undefined} milliseconds */
+function spanOf(text) {
+  const plain = text.trim().toLowerCase();
+  return plain === '0' ? 0 : parseSpan(plain.startsWith('p') ? plain.replace(/[pt]/g, '') : plain);
+}
+
+/** @param {number} span in milliseconds @returns {string} like "2 days 3 hours" */
+function spanText(span) {
+  const parts = { d: span / DAY, h: (span % DAY) / HOUR, m: (span % HOUR) / 60_000, s: (span % 60_000) / 1000 };
+  const largest = Object.entries(parts)
+    .filter(([, amount]) => amount >= 1)
+    .slice(0, 2);
+  return retentionText(largest.map(([unit, amount]) => Math.floor(amount) + unit).join(''));
+}
+
+/**
+ * Saves at once, or after a question if the retention gets shorter. The server refuses a retention that is unreadable.
+ *
+ * @param {import('./types.js').Database} database
+ * @param {string} retention as typed
+ * @param {() => Promise<void>} save
+ */
+export async function saveRetention(database, retention, save) {
+  requireClear(retention);
+  const span = spanOf(retention);
+  if (span === undefined || span >= (spanOf(database.history_retention) ?? 0)) {
+    return save();
+  }
+  const earliest = Date.parse((await get(`${pathOf(database)}/history?limit=1`)).earliest);
+  const keptFrom = serverTime() - span;
+  const parts = { length: spanText(keptFrom - earliest), from: localText(earliest), to: localText(keptFrom) };
+  ask({
+    title: t('shorten_question', database),
+    action: t('shorten'),
+    dangerous: true,
+    view: () => html`<p>${t(keptFrom - earliest >= 1000 ? 'shorten_discards' : 'shorten_discards_nothing', parts)}</p>`,
+    work: save,
+  });
+}

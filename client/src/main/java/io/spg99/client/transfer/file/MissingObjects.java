@@ -179,8 +179,10 @@ final class MissingObjects {
         }
         List<Finding> findings = new ArrayList<>(
                 about(certain, BLOCKER, "The file needs objects that it does not create, or that are left out"));
-        findings.addAll(
-                about(possible, WARNING, "The load fails unless an extension or a statement creates these objects"));
+        findings.addAll(about(
+                possible,
+                WARNING,
+                "The check cannot tell whether an extension or code in the file creates these objects"));
         return findings;
     }
 
@@ -208,7 +210,7 @@ final class MissingObjects {
                 severity,
                 "object",
                 message,
-                "Remove what needs them from the file"
+                (severity == BLOCKER ? "Remove" : "If the load fails at one, remove") + " what needs them from the file"
                         + (schemas.isEmpty() ? "." : ", or add --exclude-schema " + String.join(",", schemas) + "."));
     }
 }

@@ -387,6 +387,8 @@ class BranchesTest {
         Set<String> ofDatabase = fields(branch("preview", "{'database':'app'}").json());
         ofDatabase.addAll(
                 fields(send("POST", dbs + "/preview/restore", "{'from':{}}").json()));
+        // Only a deleted database has this one.
+        ofDatabase.add("purge_needs_id");
         assertEquals(fields(schemas.at("/Database/properties")), ofDatabase);
     }
 

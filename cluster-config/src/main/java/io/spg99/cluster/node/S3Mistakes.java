@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.spg99.cluster.node.ObjectStorage.Mistake;
 import io.spg99.storage.object.BucketTrust;
+import io.spg99.storage.object.S3Settings;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
 import java.net.URI;
@@ -53,6 +54,9 @@ final class S3Mistakes {
         String encryption = root.getString(S3 + "encryption");
         if (!Set.of("default", "sse-s3", "sse-kms").contains(encryption)) {
             return mistake("encryption", "must be default, sse-s3 or sse-kms");
+        }
+        if (!encryption.equals("default") && !endpoint.isEmpty() && S3Settings.isGoogle(URI.create(endpoint))) {
+            return mistake("encryption", "must be default for Google Cloud Storage: set the key on the bucket instead");
         }
         String key = root.getString(S3 + "kms-key-id");
         if (!key.isEmpty() && !encryption.equals("sse-kms")) {

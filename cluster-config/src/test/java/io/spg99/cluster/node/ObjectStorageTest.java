@@ -101,6 +101,16 @@ class ObjectStorageTest {
     }
 
     @Test
+    void givenGoogleCloudStorage_whenSettingsAreChecked_thenAmazonsEncryptionIsAMistake() {
+        String google = "s3 { bucket = pages, endpoint = \"https://storage.googleapis.com\" }\n";
+
+        assertTrue(S3Mistakes.first(config(google)).isEmpty());
+        String mistake =
+                S3Mistakes.first(config(google + "s3.encryption = sse-s3")).toString();
+        assertTrue(mistake.contains("must be default for Google Cloud Storage"), mistake);
+    }
+
+    @Test
     void givenSettingsThatAreWrong_whenOpened_thenTheErrorNamesTheSetting() {
         IOException bucket = assertThrows(IOException.class, () -> ObjectStorage.open(config("kind = s3"), directory));
         assertTrue(String.valueOf(bucket.getMessage()).contains("s3.bucket must be set"), bucket.getMessage());

@@ -44,7 +44,7 @@ public final class BucketProbe implements AutoCloseable {
 
     public BucketProbe(S3Settings settings, RequestObserver observer, Duration limit) {
         this.settings = settings;
-        this.store = new S3ObjectStore(settings, observer, limit, limit);
+        this.store = new S3ObjectStore(settings, settings.isGoogle(), observer, limit, limit);
     }
 
     /**
@@ -132,7 +132,7 @@ public final class BucketProbe implements AutoCloseable {
     private static Fault noConditionalWrites() {
         return new Fault(
                 "the server does not honour If-None-Match, so two writers could overwrite each other's objects",
-                "use a server that honours it, such as Amazon S3 or MinIO");
+                "use a server that honours it, such as Amazon S3 or SeaweedFS");
     }
 
     private Fault explain(String action, Exception failure) {

@@ -43,8 +43,8 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /**
- * Object storage in a bucket. Needs a server that honours {@code If-None-Match: *} on writing, as Amazon's and most others do:
- * that is what keeps a name from being written twice. The client repeats what fails for a passing reason, waiting longer each
+ * Object storage in a bucket. Needs a server that honours {@code If-None-Match: *} on writing, or Google's header
+ * for the same ({@link GoogleStorage}): that is what keeps a name from being written twice. The client repeats what fails for a passing reason, waiting longer each
  * time. An answer that was lost and a repetition that finds the object there look the same: then a put says "exists", and
  * callers that need to know whose it is have it in the name or in the content.
  */
@@ -98,6 +98,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     private final S3Client sender;
 
     private final List<BucketConnections> pools;
+    private final boolean google;
     private final String bucket;
     private final String prefix;
     private final @Nullable String encryption;
@@ -110,15 +111,18 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
 
     public S3ObjectStore(S3Settings settings, RequestObserver observer) {
-        this(settings, observer, ATTEMPT_LIMIT, CALL_LIMIT);
+        this(settings, settings.isGoogle(), observer, ATTEMPT_LIMIT, CALL_LIMIT);
     }
 
     /** With other time limits. */
     S3ObjectStore(S3Settings settings, Duration attemptLimit, Duration callLimit) {
-        this(settings, RequestObserver.NONE, attemptLimit, callLimit);
+        this(settings, settings.isGoogle(), RequestObserver.NONE, attemptLimit, callLimit);
     }
 
-    S3ObjectStore(S3Settings settings, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
+    /** @param google the server is Google Cloud Storage */
+    S3ObjectStore(
+            S3Settings settings, boolean google, RequestObserver observer, Duration attemptLimit, Duration callLimit) {
+        this.google = google;
         this.bucket = settings.bucket();
         this.prefix = settings.prefix().isEmpty() ? "" : settings.prefix() + "/";
         this.encryption =
@@ -142,9 +146,12 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         S3ClientBuilder builder = S3Client.builder()
                 .region(Region.of(settings.region()))
                 .credentialsProvider(credentials)
-                // It costs a round trip, and not every server answers it.
-                .serviceConfiguration(
-                        S3Configuration.builder().expectContinueEnabled(false).build())
+                .serviceConfiguration(S3Configuration.builder()
+                        // It costs a round trip, and not every server answers it.
+                        .expectContinueEnabled(false)
+                        // Google does not decode a body that is signed in chunks.
+                        .chunkedEncodingEnabled(!google)
+                        .build())
                 // Not every server knows the newer checksums. All know Content-MD5, which some buckets insist on.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
@@ -154,6 +161,9 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                         .retryStrategy(retry -> retry.maxAttempts(ATTEMPTS)));
         settings.endpoint()
                 .ifPresent(endpoint -> builder.endpointOverride(endpoint).forcePathStyle(true));
+        if (google) {
+            builder.putAuthScheme(new GoogleStorage(settings.region()));
+        }
         return builder.build();
     }
 
@@ -239,8 +249,13 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     public boolean putIfAbsent(String key, Path content) throws IOException {
         String name = name(key);
         try (RandomAccessFile file = new RandomAccessFile(content.toFile(), "r")) {
-            if (file.length() > PART) {
-                return !exists(key) && putUnlessThere(name, () -> putParts(name, file));
+            boolean large = file.length() > PART;
+            if (large && exists(key)) {
+                return false;
+            }
+            // Google's multipart uploads take no precondition, so they would replace another writer's object.
+            if (large && !google) {
+                return putUnlessThere(name, () -> putParts(name, file));
             }
             return put(name, Upload.of(file, 0, file.length()));
         }
@@ -548,6 +563,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
         String name = name(key);
         try {
             client.deleteObject(request -> request.bucket(bucket).key(name));
+        } catch (NoSuchKeyException e) {
+            // Google reports a missing object here, and Amazon does not.
         } catch (SdkException e) {
             throw failed("deleted", name, e);
         }

@@ -2,6 +2,7 @@ package io.spg99.storage.object;
 
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Locale;
 import java.util.Optional;
 
 /**
@@ -35,6 +36,15 @@ public record S3Settings(
     public S3Settings(
             Optional<URI> endpoint, String region, String bucket, String prefix, Optional<Credentials> credentials) {
         this(endpoint, region, bucket, prefix, credentials, Optional.empty());
+    }
+
+    boolean isGoogle() {
+        return endpoint.filter(S3Settings::isGoogle).isPresent();
+    }
+
+    /** Returns true for an endpoint of Google Cloud Storage: the global one, a regional one or a private one. */
+    public static boolean isGoogle(URI endpoint) {
+        return String.valueOf(endpoint.getHost()).toLowerCase(Locale.ROOT).matches(".+\\.googleapis\\.com\\.?");
     }
 
     /**

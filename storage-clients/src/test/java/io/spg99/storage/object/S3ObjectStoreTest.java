@@ -9,11 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.socket.FreePort;
 import io.spg99.testing.rules.Slow;
-import java.io.EOFException;
 import java.io.File;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
@@ -31,12 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Against a server that speaks S3's protocol, in a process of its own. That of two who write one name at the same moment only
- * one succeeds is S3's word; this server looks first and writes then.
- */
+/** The contract on S3Mock, and the faults of a server. S3Mock does not decide races: {@link SeaweedFsTest} has those. */
 @Slow
-class S3ObjectStoreTest {
+class S3ObjectStoreTest extends S3Contract {
 
     @TempDir
     static Path directory;
@@ -106,31 +100,9 @@ class S3ObjectStoreTest {
         server.destroyForcibly();
     }
 
-    private static byte[] read(String key) throws IOException {
-        try (InputStream in = store.open(key)) {
-            return in.readAllBytes();
-        }
-    }
-
-    @Test
-    void givenAName_whenPutTwice_thenTheFirstStays() throws IOException {
-        assertTrue(store.putIfAbsent("images/a", new byte[] {1}));
-        Path file = Files.write(directory.resolve("file"), new byte[] {2, 3});
-
-        assertFalse(store.putIfAbsent("images/a", file));
-        assertTrue(store.putIfAbsent("images/b", file));
-
-        assertArrayEquals(new byte[] {1}, read("images/a"));
-        assertArrayEquals(new byte[] {2, 3}, read("images/b"));
-        assertTrue(store.exists("images/a"));
-        assertFalse(store.exists("images/c"));
-    }
-
-    @Test
-    void givenAnEmptyObject_whenLookedFor_thenItExists() throws IOException {
-        store.putIfAbsent("markers/empty", new byte[0]);
-
-        assertTrue(store.exists("markers/empty"));
+    @Override
+    S3ObjectStore store() {
+        return store;
     }
 
     @Test
@@ -151,52 +123,6 @@ class S3ObjectStoreTest {
                         assertThrowsExactly(IOException.class, call).getMessage());
             }
         }
-    }
-
-    @Test
-    void givenAnObjectOrNone_whenReplaced_thenItHasTheNewContent() throws IOException {
-        for (byte[] content : List.of(new byte[] {1, 2}, new byte[] {3})) {
-            store.replace("repaired/a", Files.write(directory.resolve("file"), content));
-            assertArrayEquals(content, read("repaired/a"));
-        }
-    }
-
-    @Test
-    void givenALargeFile_whenPut_thenItGoesInPartsAndComesBackTheSame() throws IOException {
-        byte[] content = new byte[S3ObjectStore.PART * 2 + 12_345];
-        new Random(3).nextBytes(content);
-        Path file = Files.write(directory.resolve("large"), content);
-
-        assertTrue(store.putIfAbsent("layers/large", file));
-        assertFalse(store.putIfAbsent("layers/large", file));
-
-        assertArrayEquals(content, read("layers/large"));
-        byte[] part = store.read("layers/large", S3ObjectStore.PART - 5L, 10);
-        assertArrayEquals(java.util.Arrays.copyOfRange(content, S3ObjectStore.PART - 5, S3ObjectStore.PART + 5), part);
-    }
-
-    @Test
-    void givenAnObject_whenReadBeyondItsEnd_thenItFails() throws IOException {
-        store.putIfAbsent("short/a", new byte[] {1, 2, 3, 4});
-
-        assertArrayEquals(new byte[] {2, 3}, store.read("short/a", 1, 2));
-        assertThrows(EOFException.class, () -> store.read("short/a", 2, 3));
-        assertThrows(EOFException.class, () -> store.read("short/a", 9, 1));
-        assertThrows(FileNotFoundException.class, () -> store.read("short/b", 0, 1));
-        assertThrows(FileNotFoundException.class, () -> store.open("short/b"));
-    }
-
-    @Test
-    void givenObjects_whenListedAndDeleted_thenThePrefixIsOurs() throws IOException {
-        store.putIfAbsent("list/b", new byte[] {1});
-        store.putIfAbsent("list/a/x", new byte[] {1});
-        store.putIfAbsent("listless", new byte[] {1});
-        assertEquals(2, store.size("list/"));
-
-        assertEquals(List.of("list/a/x", "list/b"), store.list("list/"));
-        store.delete("list/b");
-        store.delete("list/b");
-        assertEquals(List.of("list/a/x"), store.list("list/"));
     }
 
     @Test
@@ -268,13 +194,6 @@ class S3ObjectStoreTest {
         assertTrue(faulty.putIfAbsent("faulty/large", file));
         assertEquals(7, proxy.asked());
         assertArrayEquals(content, read("faulty/large"));
-    }
-
-    @Test
-    void givenAServerThatHonoursConditions_whenProbed_thenItIsTakenAndNothingIsLeft() throws IOException {
-        store.requireConditionalWrites();
-
-        assertEquals(List.of(), store.list("probe/"));
     }
 
     @Test

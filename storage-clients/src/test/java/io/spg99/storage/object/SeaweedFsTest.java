@@ -1,0 +1,120 @@
+package io.spg99.storage.object;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrowsExactly;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.storage.socket.FreePort;
+import io.spg99.storage.thread.Parallel;
+import io.spg99.testing.rules.SeaweedFs;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The contract on SeaweedFS, and what only a real server can show: races and long listings. */
+@Slow
+class SeaweedFsTest extends S3Contract {
+
+    @TempDir
+    static Path directory;
+
+    private static SeaweedFs server;
+    private static S3ObjectStore store;
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = SeaweedFs.start(directory, () -> FreePort.on(InetAddress.getLoopbackAddress()));
+        store = open(SeaweedFs.BUCKET);
+    }
+
+    private static S3ObjectStore open(String bucket) {
+        return new S3ObjectStore(new S3Settings(
+                Optional.of(server.endpoint()),
+                "us-east-1",
+                bucket,
+                "a/platform",
+                Optional.of(new S3Settings.Credentials(SeaweedFs.ACCESS_KEY, server.secretKey()))));
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        if (server != null) {
+            store.close();
+            server.close();
+        }
+    }
+
+    @Override
+    S3ObjectStore store() {
+        return store;
+    }
+
+    @Test
+    void givenNoBucket_whenAnyCallIsMade_thenItsErrorIsNotThatOfAMissingObject() {
+        try (S3ObjectStore missing = open("absent")) {
+            assertThrowsExactly(IOException.class, () -> missing.exists("a"));
+            assertThrowsExactly(IOException.class, () -> missing.open("a"));
+            assertThrowsExactly(IOException.class, () -> missing.read("a", 1, 2));
+            assertThrowsExactly(IOException.class, () -> missing.list("a/"));
+            assertThrowsExactly(IOException.class, () -> missing.listDirectories("a/"));
+            assertThrowsExactly(IOException.class, () -> missing.putIfAbsent("a", new byte[1]));
+        }
+    }
+
+    @Test
+    void givenManyWriters_whenTheyPutOneName_thenOneWins() throws IOException {
+        List<Path> contents = contents(4, 1000);
+        // The server lets each loser wait for about a second.
+        for (int round = 0; round < 5; round++) {
+            assertOneWins("race/" + round, contents);
+        }
+    }
+
+    @Test
+    void givenTwoWriters_whenTheyPutOneNameInParts_thenOneWins() throws IOException {
+        assertOneWins("race/parts", contents(2, S3ObjectStore.PART + 1));
+    }
+
+    private List<Path> contents(int writers, int size) throws IOException {
+        List<Path> written = new ArrayList<>();
+        for (int writer = 0; writer < writers; writer++) {
+            byte[] content = new byte[size];
+            Arrays.fill(content, (byte) writer);
+            written.add(Files.write(files.resolve("writer" + writer), content));
+        }
+        return written;
+    }
+
+    private void assertOneWins(String key, List<Path> contents) throws IOException {
+        List<Boolean> won = Parallel.map(contents, contents.size(), file -> store.putIfAbsent(key, file));
+
+        assertEquals(1, Collections.frequency(won, true), key + " " + won);
+        assertArrayEquals(Files.readAllBytes(contents.get(won.indexOf(true))), read(key));
+    }
+
+    @Test
+    void givenMoreObjectsThanOnePage_whenListed_thenNoneIsMissing() throws IOException {
+        List<String> names =
+                IntStream.range(0, 1010).mapToObj("%04d"::formatted).toList();
+        List<String> keys = names.stream().map(name -> "pages/" + name + "/a").toList();
+        assertTrue(Parallel.map(keys, 4, key -> store.putIfAbsent(key, new byte[0])).stream()
+                .allMatch(stored -> stored));
+
+        assertEquals(keys, store.list("pages/"));
+        assertEquals(keys.subList(5, keys.size()), store.listAfter("pages/", keys.get(4)));
+        assertEquals(names, store.listDirectories("pages/"));
+    }
+}

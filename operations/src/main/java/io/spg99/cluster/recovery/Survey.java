@@ -83,7 +83,8 @@ record Survey(
         // A recovery that never started is continued if nothing has changed, so the command is safe to repeat.
         boolean repeated = system.successorId(latest, timeline.timeline(), end)
                         .equals(system.base(latest).timeline().timeline())
-                && !copy.isCopiedRecovery(latest);
+                && !copy.isCopiedRecovery(latest)
+                && !hasGrown(bucket, system.base(latest).timeline());
         int number = repeated ? latest : latest + 1;
         TimelineId successor = system.successorId(number, timeline.timeline(), end);
         try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
@@ -121,6 +122,11 @@ record Survey(
             throw new UserError("the bucket has no complete state of the platform's catalog (%s). %s"
                     .formatted(e.getMessage(), Recovery.EARLIER_RELEASES));
         }
+    }
+
+    /** An operator who wants the former platform's last state deletes the sign that a recovery has started. */
+    private static boolean hasGrown(ObjectStore bucket, TimelineBase timeline) throws IOException {
+        return ArchiveEnd.of(bucket, timeline).end().isAfter(timeline.end());
     }
 
     /** Returns where the source's WAL is cut. */

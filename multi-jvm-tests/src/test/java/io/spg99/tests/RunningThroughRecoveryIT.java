@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.ProcessSignal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +19,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -25,12 +30,14 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator recovers a platform that still runs, and whose client still commits. */
 @Slow
 class RunningThroughRecoveryIT {
 
-    private static final Duration PROMISED = Duration.ofMinutes(1);
+    private static final int LEDGER_CLIENTS = 2;
 
     private final AtomicInteger acknowledged = new AtomicInteger();
     private Path directory;
@@ -42,11 +49,78 @@ class RunningThroughRecoveryIT {
 
     @AfterEach
     void removeDirectory() throws IOException {
-        FileTree.delete(directory);
+        // The PostgreSQL processes of a killed platform may be writing their last files.
+        Awaitility.await()
+                .atMost(Limits.HANG)
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> FileTree.delete(directory));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void givenARunningOrFrozenPlatform_whenRecovered_thenItAcknowledgesNoFurtherCommit(boolean frozen)
+            throws Exception {
+        Path oldData = directory.resolve("old");
+        try (DevProcess old = DevProcess.start(oldData);
+                Ledger ledger = new Ledger(old.jdbcUrl(), old.user(), old.password()).thinking(Duration.ofMillis(50));
+                ExecutorService clients = Executors.newCachedThreadPool();
+                Connection open = connect(old)) {
+            try {
+                assertEquals(
+                        201,
+                        old.api()
+                                .post("/v2/tenants/demo/dbs", "{\"name\":\"asleep\"}")
+                                .status());
+                ledger.createTable();
+                ledger.start(LEDGER_CLIENTS);
+                new BucketRecovery(oldData).backUpKeys();
+                BucketRecovery recovery = new BucketRecovery(over(oldData.resolve("objects"), "new"));
+                recovery.awaitCheck("demo/asleep");
+                // Only its COMMIT is left, so it needs nothing but the Safekeepers.
+                open.setAutoCommit(false);
+                createTable(open);
+                ledger.awaitProgress(5);
+                if (frozen) {
+                    ProcessSignal.STOP.send(old.process().pid());
+                }
+
+                recovery.recover("--yes", "--force");
+
+                int before = ledger.acknowledged();
+                List<Future<?>> commits = List.of(
+                        clients.submit(() -> assertThrows(SQLException.class, open::commit)),
+                        clients.submit(() -> assertThrows(SQLException.class, () -> wakeAndCommit(old, "asleep"))));
+                if (frozen) {
+                    assertTrue(old.process().isAlive());
+                    ProcessSignal.CONT.send(old.process().pid());
+                }
+                for (Future<?> refused : commits) {
+                    refused.get(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+                }
+                ledger.stop();
+                // The answer to a commit from before the freeze may have been on its way.
+                int late = ledger.acknowledged() - before;
+                assertTrue(late <= (frozen ? LEDGER_CLIENTS : 0), "acknowledged after the recovery: " + late);
+            } finally {
+                old.kill();
+            }
+        }
+    }
+
+    private static void wakeAndCommit(DevProcess dev, String database) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password())) {
+            createTable(connection);
+        }
+    }
+
+    private static void createTable(Connection connection) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE late (n int)");
+        }
     }
 
     @Test
-    void theOldPlatformStopsWithinAMinute_andWhatItAcknowledgedStaysInTheBucket() throws Exception {
+    void theOldPlatformStopsBeforeTheRecoveryEnds_andWhatItAcknowledgedStaysInTheBucket() throws Exception {
         Path oldData = directory.resolve("old");
         Path bucket = oldData.resolve("objects");
         try (DevProcess old = DevProcess.start(oldData)) {
@@ -70,8 +144,8 @@ class RunningThroughRecoveryIT {
                 ApiClient.Answer unknown = current.api().get("/v2/timelines/unknown");
                 assertEquals("[]", unknown.body().path("items").toString(), "kept timelines count as deleted");
             }
-            long lastCommit = client.get(PROMISED.toSeconds(), TimeUnit.SECONDS);
-            assertTrue(lastCommit - recovered < PROMISED.toNanos(), "the old platform acknowledged for too long");
+            long lastCommit = client.get(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+            assertTrue(lastCommit - recovered < 0, "the old platform acknowledged for too long");
             assertTrue(old.process().waitFor(Limits.HANG.toSeconds(), TimeUnit.SECONDS), "the old platform runs on");
             // The launcher starts a node again only after code 75.
             assertEquals(1, old.process().exitValue());

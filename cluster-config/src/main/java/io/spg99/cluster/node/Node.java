@@ -227,7 +227,8 @@ public final class Node {
                 ? Optional.of(context.systemTimeline())
                 : Optional.empty();
         context.spawn(
-                RecoveryWatch.create(
+                RecoveryWatch.fencing(
+                        safekeepers.fence(),
                         bucket,
                         RecoveryWatch.INTERVAL,
                         context.resources().blocking(),

@@ -2,17 +2,21 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
+import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.time.Clock;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** A Safekeeper in a process of its own. No PostgreSQL. */
@@ -33,6 +37,7 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
     public Behavior<?> begin() throws IOException {
         String host = settings.member().host();
         Config config = Membership.config(settings.member());
+        CommitFence fence = RecoveryWatch.newFence();
         SafekeeperSettings safekeeper = new SafekeeperSettings(
                 settings.id(),
                 settings.directory(),
@@ -40,7 +45,7 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 settings.walPort(),
                 host,
                 identity,
-                connector(),
+                connector(fence),
                 config.getBytes(SafekeeperSettings.MAX_WAL),
                 config.getBoolean(SafekeeperSettings.AT_ONCE),
                 settings.group());
@@ -53,14 +58,19 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 () -> system.isDone() && NodeList.hasMemberWithoutFormat7(system.resultNow()));
         return Behaviors.<SafekeeperCommand>setup(context -> {
             system.complete(context.getSystem());
+            context.getSystem()
+                    .systemActorOf(
+                            RecoveryWatch.fencing(
+                                    fence, Optional.empty(), RecoveryWatch.INTERVAL, Runnable::run, () -> {}, () -> {}),
+                            "recovery-watch",
+                            Props.empty());
             return behavior;
         });
     }
 
-    private ReplicationConnection.Connector connector() {
-        return settings.tcpOnly()
-                ? target -> PgReplicationConnection.open(target.byTcp())
-                : PgReplicationConnection::open;
+    private ReplicationConnection.Connector connector(CommitFence fence) {
+        ReplicationConnection.Connector fenced = PgReplicationConnection.behind(fence);
+        return settings.tcpOnly() ? target -> fenced.open(target.byTcp()) : fenced;
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
+import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
@@ -21,6 +23,7 @@ final class SafekeeperRole {
     private static final Duration FAILURE_COUNTS = Duration.ofSeconds(10);
 
     private final NodeContext node;
+    private final CommitFence fence = RecoveryWatch.newFence();
 
     /** Each Safekeeper removes itself, on an actor's thread. */
     private final Set<SafekeeperId> catchingUp = ConcurrentHashMap.newKeySet();
@@ -46,7 +49,7 @@ final class SafekeeperRole {
                     settings.doors().wal(),
                     settings.member().host(),
                     identity,
-                    PgReplicationConnection::open,
+                    PgReplicationConnection.behind(fence),
                     node.config().getBytes(SafekeeperSettings.MAX_WAL),
                     node.config().getBoolean(SafekeeperSettings.AT_ONCE),
                     group());
@@ -59,6 +62,10 @@ final class SafekeeperRole {
                             () -> NodeList.hasMemberWithoutFormat7(node.system())),
                     "safekeeper-" + name);
         }
+    }
+
+    CommitFence fence() {
+        return fence;
     }
 
     SafekeeperGroup group() {

@@ -1,5 +1,7 @@
 package io.spg99.cluster.system;
 
+import io.spg99.cluster.recovery.Recoveries;
+import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
 import java.util.Optional;
@@ -17,10 +19,17 @@ import org.slf4j.LoggerFactory;
  * Finds out that the platform was recovered from its bucket while this cluster still runs. Only compute nodes and
  * Pageservers can read the bucket. The first one that sees a later recovery registers with the receptionist, and so
  * tells all other nodes. A node of an earlier release ignores that registration.
+ *
+ * <p>Each check that finds no recovery renews the node's {@link CommitFence}. So a node that was frozen acknowledges
+ * nothing until it has checked again. Commits must go on while the bucket is away, so a check also counts if its request
+ * fails, or has no answer after half of the interval. A node without the bucket waits that long for the other nodes.
  */
 public final class RecoveryWatch {
 
-    public static final Duration INTERVAL = Duration.ofSeconds(10);
+    public static final Duration INTERVAL = Recoveries.WATCH_INTERVAL;
+
+    /** Requests to a bucket that hangs must not take all blocking threads. */
+    private static final int MOST_REQUESTS = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryWatch.class);
 
@@ -33,7 +42,10 @@ public final class RecoveryWatch {
         INSTANCE
     }
 
-    private record Read(boolean superseded) implements Message {}
+    /** @param began the {@link System#nanoTime} before the request */
+    private record Read(long began, boolean superseded) implements Message {}
+
+    private record WaitedEnough(long began) implements Message {}
 
     private record Listed(boolean superseded) implements Message {}
 
@@ -41,7 +53,7 @@ public final class RecoveryWatch {
 
     /**
      * @param bucket empty on a node without object storage
-     * @param onSuperseded may be called several times, and must not block
+     * @param onSuperseded must not block
      */
     public static Behavior<Message> create(
             Optional<SystemTimeline> bucket, Duration interval, Executor blocking, Runnable onSuperseded) {
@@ -50,6 +62,22 @@ public final class RecoveryWatch {
 
     /** @param onRead is called after each request that has worked, which saves health a request of its own */
     public static Behavior<Message> create(
+            Optional<SystemTimeline> bucket,
+            Duration interval,
+            Executor blocking,
+            Runnable onSuperseded,
+            Runnable onRead) {
+        return fencing(newFence(), bucket, interval, blocking, onSuperseded, onRead);
+    }
+
+    /** Returns a fence for the Safekeepers of one node, which stays open only if it is given to {@link #fencing}. */
+    public static CommitFence newFence() {
+        return new CommitFence(Recoveries.WATCH_VALIDITY);
+    }
+
+    /** Like {@link #create}, and renews the fence until the platform is recovered. */
+    public static Behavior<Message> fencing(
+            CommitFence fence,
             Optional<SystemTimeline> bucket,
             Duration interval,
             Executor blocking,
@@ -65,40 +93,66 @@ public final class RecoveryWatch {
                                     listing -> new Listed(
                                             !listing.getAllServiceInstances(KEY).isEmpty()))));
             context.getSelf().tell(Tick.INSTANCE);
-            return Behaviors.receiveMessage(message -> {
-                switch (message) {
-                    case Tick tick -> bucket.ifPresent(timeline -> read(context, timeline, blocking, onRead));
-                    case Read read -> onRead(context, timers, read, interval);
-                    case Listed listed -> {
-                        if (listed.superseded()) {
-                            onSuperseded.run();
-                        }
-                    }
-                }
-                return Behaviors.same();
-            });
+            return new Watch(context, timers, fence, bucket, interval, blocking, onSuperseded, onRead).watching(0);
         }));
     }
 
-    /** Commits go on while the bucket is away, so a failed request stops nothing. Health reports the outage. */
-    private static void read(
-            ActorContext<Message> context, SystemTimeline timeline, Executor blocking, Runnable onRead) {
-        context.pipeToSelf(Blocking.run(blocking, timeline::isSuperseded), (superseded, failure) -> {
-            if (failure != null) {
-                LOG.debug("cannot read whether the platform was recovered", failure);
-            } else {
-                onRead.run();
-            }
-            return new Read(failure == null && superseded);
-        });
-    }
+    private record Watch(
+            ActorContext<Message> context,
+            TimerScheduler<Message> timers,
+            CommitFence fence,
+            Optional<SystemTimeline> bucket,
+            Duration interval,
+            Executor blocking,
+            Runnable onSuperseded,
+            Runnable onRead) {
 
-    private static void onRead(
-            ActorContext<Message> context, TimerScheduler<Message> timers, Read read, Duration interval) {
-        if (read.superseded()) {
-            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
-        } else {
+        /** @param requests how many have not ended */
+        Behavior<Message> watching(int requests) {
+            return Behaviors.receiveMessage(message -> switch (message) {
+                case Tick tick -> check(requests);
+                case Read read -> read.superseded() ? tellAllNodes() : renew(read.began(), requests - 1);
+                case WaitedEnough waited -> renew(waited.began(), requests);
+                case Listed listed -> listed.superseded() ? superseded() : Behaviors.same();
+            });
+        }
+
+        private Behavior<Message> check(int requests) {
+            long began = System.nanoTime();
             timers.startSingleTimer(Tick.INSTANCE, interval);
+            timers.startSingleTimer(WaitedEnough.class, new WaitedEnough(began), interval.dividedBy(2));
+            if (bucket.isEmpty() || requests == MOST_REQUESTS) {
+                return Behaviors.same();
+            }
+            context.pipeToSelf(Blocking.run(blocking, bucket.get()::isSuperseded), (superseded, failure) -> {
+                if (failure != null) {
+                    LOG.debug("cannot read whether the platform was recovered", failure);
+                } else {
+                    onRead.run();
+                }
+                return new Read(began, failure == null && superseded);
+            });
+            return watching(requests + 1);
+        }
+
+        private Behavior<Message> renew(long began, int requests) {
+            fence.renew(began);
+            return watching(requests);
+        }
+
+        private Behavior<Message> tellAllNodes() {
+            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
+            return superseded();
+        }
+
+        /**
+         * The fence closes only when its time is over. Until then the journal works, which a Database actor may need
+         * before it archives its last WAL. This actor stays, because its registration would end with it.
+         */
+        private Behavior<Message> superseded() {
+            timers.cancelAll();
+            onSuperseded.run();
+            return Behaviors.ignore();
         }
     }
 }

@@ -6,6 +6,7 @@ import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -19,6 +20,12 @@ public interface Recoveries {
 
     /** The name of the system database and of its owner. */
     String DATABASE_NAME = "spg99";
+
+    /** How often a running platform looks for a later recovery. */
+    Duration WATCH_INTERVAL = Duration.ofSeconds(10);
+
+    /** A node's Safekeepers acknowledge commits for this long after the node has begun to look. */
+    Duration WATCH_VALIDITY = WATCH_INTERVAL.multipliedBy(2);
 
     /** Returns true if object storage has this platform. */
     boolean exists() throws IOException;

@@ -132,7 +132,7 @@ public final class Recovery {
                     // The operator may have taken minutes, in which even an idle platform may have written.
                     SignsOfLife.requireQuiet(bucket.objects(), report, line -> {});
                 }
-                store(report.survey(), workspace, directory);
+                store(report.survey(), workspace, directory, ofCopy);
                 sayNextSteps(report);
                 return report.count(Verdict.LOST) == 0;
             }
@@ -282,7 +282,8 @@ public final class Recovery {
      * The keys come first, so that a start after an interruption cannot create another platform in this directory. The
      * number comes last, because a node refuses to start with one that the bucket does not have.
      */
-    private void store(Survey survey, Workspace workspace, Site.Directory directory) throws IOException {
+    private void store(Survey survey, Workspace workspace, Site.Directory directory, boolean ofCopy)
+            throws IOException {
         keys.restore(site.data());
         directory.prepare();
         if (!keys.differences(survey.keys()).isEmpty()) {
@@ -297,6 +298,9 @@ public final class Recovery {
             if (!system.base(survey.number()).timeline().timeline().equals(survey.successor())) {
                 throw new UserError("another 'spg99 recover' has just recovered this platform: run only one");
             }
+        }
+        if (!ofCopy) {
+            SignsOfLife.awaitFence(say);
         }
         directory.enterRecovery(survey.number());
     }

@@ -68,6 +68,20 @@ final class SignsOfLife {
         }
     }
 
+    /**
+     * Blocks until a platform that runs unnoticed has stopped acknowledging commits. Call it after the recovery is
+     * stored. A node without the bucket hears of that from the others, and so up to one interval later.
+     */
+    static void awaitFence(Consumer<String> say) {
+        Duration wait = Recoveries.WATCH_INTERVAL.plus(Recoveries.WATCH_VALIDITY);
+        say.accept(
+                "Waiting %d s, until former nodes that still run accept no more commits …".formatted(wait.toSeconds()));
+        long end = System.nanoTime() + wait.toNanos();
+        while (end - System.nanoTime() > 0) {
+            LockSupport.parkNanos(end - System.nanoTime());
+        }
+    }
+
     private static Instant lastCommit(Assessment assessment) {
         return assessment.reach().flatMap(Assessment.Reach::lastCommitAt).orElse(Instant.EPOCH);
     }

@@ -35,16 +35,32 @@ public final class PgReplicationConnection implements ReplicationConnection {
     /** SQLSTATE of "replication slot already exists". */
     private static final String DUPLICATE_OBJECT = "42710";
 
+    /** How soon a status that waits at the fence notices that its connection was cut. */
+    private static final Duration LOOK_FOR_CUT = Duration.ofMillis(100);
+
     private final PgConnection connection;
     private final Socket socket;
+    private final @Nullable CommitFence fence;
+    private volatile boolean isCut;
     private @Nullable CopyDual copy;
 
-    private PgReplicationConnection(PgConnection connection, Socket socket) {
+    private PgReplicationConnection(PgConnection connection, Socket socket, @Nullable CommitFence fence) {
+        this.fence = fence;
         this.connection = connection;
         this.socket = socket;
     }
 
     public static ReplicationConnection open(ReplicationTarget target) throws ReplicationException {
+        return open(target, null);
+    }
+
+    /** Returns a connector whose connections report a position only while the fence is open. */
+    public static Connector behind(CommitFence fence) {
+        return target -> open(target, fence);
+    }
+
+    private static ReplicationConnection open(ReplicationTarget target, @Nullable CommitFence fence)
+            throws ReplicationException {
         Properties properties = new Properties();
         PGProperty.USER.set(properties, target.user());
         PGProperty.APPLICATION_NAME.set(properties, target.applicationName());
@@ -77,7 +93,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
             if (opened == null || socket == null) {
                 throw new ReplicationException("PgJDBC made no connection: " + where);
             }
-            return new PgReplicationConnection(opened.unwrap(PgConnection.class), socket);
+            return new PgReplicationConnection(opened.unwrap(PgConnection.class), socket, fence);
         } catch (SQLException e) {
             closeQuietly(TappedSocketFactory.take());
             throw new ReplicationException("cannot connect: " + where, e);
@@ -231,7 +247,24 @@ public final class PgReplicationConnection implements ReplicationConnection {
 
     @Override
     public void status(Lsn flushed) throws ReplicationException {
+        if (fence != null) {
+            awaitOpen(fence);
+        }
         send(flushed, false);
+    }
+
+    private void awaitOpen(CommitFence closing) throws ReplicationException {
+        try {
+            while (!closing.isOpen()) {
+                if (isCut) {
+                    throw new ReplicationException("the connection was cut while acknowledgements were held back");
+                }
+                closing.await(LOOK_FOR_CUT);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new ReplicationException("interrupted while acknowledgements were held back");
+        }
     }
 
     @Override
@@ -268,6 +301,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
 
     @Override
     public void cut() {
+        isCut = true;
         closeQuietly(socket);
     }
 

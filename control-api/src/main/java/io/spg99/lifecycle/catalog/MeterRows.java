@@ -56,6 +56,18 @@ public final class MeterRows implements MeterStore {
                          pg_snapshot_xmax(s)::text::bigint AS high
                   FROM pg_current_snapshot() s) ids""";
 
+    /**
+     * An idle catalog commits at this interval. The time of its last commit then tells a copy of the bucket that no
+     * database has woken since, which a catalog whose WAL is not archived could not.
+     */
+    private static final Duration HEARTBEAT = Duration.ofMinutes(5);
+
+    /** It has the form of a batch, so it counts as a routine commit. */
+    private static final String WRITE_HEARTBEAT = """
+            INSERT INTO catalog.usage_writer (id, batch, at) SELECT 'heartbeat', 0, ?::timestamptz
+            WHERE NOT EXISTS (SELECT FROM catalog.usage_writer WHERE at > ?)
+            ON CONFLICT (id) DO UPDATE SET at = excluded.at""";
+
     private final Sql sql;
     private final UsageRows usage;
     private final Clock clock;
@@ -179,6 +191,7 @@ public final class MeterRows implements MeterStore {
                         // Whoever has not written for a day is gone: nothing of his is sent again.
                         forget(connection, "usage_writer WHERE at < ?", now.minus(Duration.ofDays(1)));
                         UsageRows.noteStored(connection, now);
+                        Queries.update(connection, WRITE_HEARTBEAT, now, now.minus(HEARTBEAT));
                     }
                     return Done.getInstance();
                 })

@@ -91,6 +91,12 @@ public final class StoredDatabases {
      */
     public static StoredDatabase read(Connection connection, Serialization serialization, String databaseId)
             throws SQLException {
+        return StoredDatabase.replay(entries(connection, serialization, databaseId));
+    }
+
+    /** Returns a database's newest snapshot and its later events. It blocks and fails as {@link #read} does. */
+    public static List<Object> entries(Connection connection, Serialization serialization, String databaseId)
+            throws SQLException {
         List<Object> entries = new ArrayList<>();
         try (PreparedStatement journal = connection.prepareStatement(ENTRIES)) {
             journal.setString(1, StoredDatabase.persistenceId(databaseId));
@@ -107,6 +113,6 @@ public final class StoredDatabases {
                 }
             }
         }
-        return StoredDatabase.replay(entries);
+        return entries;
     }
 }

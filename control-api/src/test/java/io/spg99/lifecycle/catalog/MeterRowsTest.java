@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -189,6 +190,24 @@ class MeterRowsTest {
                 Optional.of(1530.0),
                 points("30d").getFirst().sample().get(Figure.CPU_SECONDS),
                 "one step of two hours");
+    }
+
+    @Test
+    void anIdleCatalogCommitsEveryFiveMinutes() throws SQLException {
+        List<Long> minutes = new ArrayList<>();
+        for (int minute : List.of(0, 4, 5, 9)) {
+            clock.now = START.plus(Duration.ofMinutes(minute));
+            get(catalog.metrics().tidy());
+            try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+                Instant written = Queries.query(
+                                connection,
+                                "SELECT max(at) FROM catalog.usage_writer",
+                                row -> row.getTimestamp(1).toInstant())
+                        .getFirst();
+                minutes.add(Duration.between(START, written).toMinutes());
+            }
+        }
+        assertEquals(List.of(0L, 0L, 5L, 5L), minutes);
     }
 
     @Test

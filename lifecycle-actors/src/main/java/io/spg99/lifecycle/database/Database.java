@@ -918,7 +918,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
             case RESPAWN_QUORUM -> runNow(() -> storageEvents.askQuorumAgain(database));
             case ARCHIVE, FIND_END, CATCH_UP_DEADLINE, RESTORE_PAUSE, RESTORE_DEADLINE, RESTORE_ANSWER, EXPIRY ->
                 perform(database, historyEvents.onElapsed(database, timer));
-            case POINT_PAUSE, POINT_ANSWER -> perform(database, historyEvents.onElapsed(database, timer));
+            case POINT_PAUSE, POINT_ANSWER, RECORD_ARCHIVE ->
+                perform(database, historyEvents.onElapsed(database, timer));
             case TELL_WAKE -> runNow(() -> projection.publish(database));
             case PROJECT -> runNow(() -> projection.project(database));
         };

@@ -77,14 +77,7 @@ public record StoredDatabase(
      * @throws IllegalStateException if they are not the history of a database
      */
     public static StoredDatabase replay(List<Object> entries) {
-        DatabaseState state = new DatabaseState.Absent();
-        for (Object entry : entries) {
-            state = switch (entry) {
-                case DatabaseState snapshot -> snapshot;
-                case DatabaseEvent event -> DatabaseState.transition(state, event);
-                default -> throw new IllegalStateException("not a database's event: class=" + entry.getClass());
-            };
-        }
+        DatabaseState state = stateAfter(entries);
         if (!(state instanceof Existing database)) {
             return new StoredDatabase(Optional.empty(), List.of(), Lsn.ZERO, state instanceof DatabaseState.Gone);
         }
@@ -120,6 +113,18 @@ public record StoredDatabase(
                                         .toList(),
                                 known.subscriptions().orElse(List.of()))
                         .toList());
+    }
+
+    static DatabaseState stateAfter(List<Object> entries) {
+        DatabaseState state = new DatabaseState.Absent();
+        for (Object entry : entries) {
+            state = switch (entry) {
+                case DatabaseState snapshot -> snapshot;
+                case DatabaseEvent event -> DatabaseState.transition(state, event);
+                default -> throw new IllegalStateException("not a database's event: class=" + entry.getClass());
+            };
+        }
+        return state;
     }
 
     private static List<TimelineId> pending(Existing database) {

@@ -177,6 +177,23 @@ class DatabaseHistoryTest {
                         view -> view.archivedLsn().equals(Optional.of(end.toString())));
     }
 
+    @Test
+    void givenAWriterWithoutCommits_whenTenMinutesPass_thenTheJournalSaysThatItsArchiveIsStillComplete() {
+        World world = running();
+        report(world, END).replyTo().tell(Optional.of(walAt(END)));
+        Instant uploaded = archived(world, END).archivedAt().orElseThrow();
+
+        world.timePasses(Duration.ofMinutes(10));
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
+        archive(END);
+
+        Awaitility.await("the journal has the later time")
+                .until(() -> StoredArchive.replay(List.<Object>copyOf(world.written()))
+                        .filter(stored -> stored.end().equals(END) && !stored.complete())
+                        .filter(stored -> stored.at().isAfter(uploaded.plus(Duration.ofMinutes(9))))
+                        .isPresent());
+    }
+
     /** Like the system database, it asks before each upload whether that has only routine commits. */
     private World runningWithRoutine(AtomicBoolean routine) {
         HistoryServices services =

@@ -58,6 +58,12 @@ public final class Archiving {
     /** An upload takes a fraction of this. Clients that wait for the actor's next node wait for it too. */
     private static final Duration FINISH_LIMIT = Duration.ofSeconds(1);
 
+    /**
+     * In the bucket, a writer without commits looks like one whose commits are not archived. So the journal records at
+     * this interval that the archive is complete, and a copy of the bucket can tell how current it is.
+     */
+    private static final Duration RECORD_INTERVAL = Duration.ofMinutes(10);
+
     private static final int MOST_CALLERS = 1000;
 
     /** Callers are numbered from 1. */
@@ -98,6 +104,9 @@ public final class Archiving {
 
     /** The actor stays only for the last upload: see {@link #finish}. */
     private boolean finishing;
+
+    /** The result of the next upload is to be persisted. */
+    private boolean recordDue;
 
     /** The last generation whose end the quorum has reported after its writer had stopped. */
     private int endedGeneration;
@@ -211,6 +220,11 @@ public final class Archiving {
 
     /** @param urgent clients are waiting for the complete archive */
     Step.Go proceed(Existing database, boolean urgent) {
+        if (database.lifecycle() != Lifecycle.READY) {
+            actor.timers().cancel(Timer.RECORD_ARCHIVE);
+        } else if (!isSystemDatabase() && !actor.timers().isActive(Timer.RECORD_ARCHIVE)) {
+            actor.timers().start(Timer.RECORD_ARCHIVE, RECORD_INTERVAL);
+        }
         if (isComplete(database)) {
             if (storage.needsWalReport(database)) {
                 findEnd(database, false);
@@ -269,6 +283,18 @@ public final class Archiving {
             actor.pipe(() -> routine.get().since(delay.mark()), HistoryEvent.CommitsChecked::new);
         } else {
             confirmAndUpload(database);
+        }
+    }
+
+    private boolean isSystemDatabase() {
+        return actor.services().historyServices().routineCommits().isPresent();
+    }
+
+    /** Handles {@link Timer#RECORD_ARCHIVE}. */
+    void onRecordDue(Existing database) {
+        if (database.lifecycle() == Lifecycle.READY) {
+            recordDue = true;
+            confirm(database, NO_CALLER);
         }
     }
 
@@ -428,7 +454,9 @@ public final class Archiving {
         } else if (next.isPresent()) {
             actor.timers().start(Timer.ARCHIVE, INTERVAL);
         }
-        return last ? projection.onMeasured(database) : Step.NOTHING;
+        boolean records = recordDue && upload.completeAt().isPresent();
+        recordDue &= !records;
+        return last || records ? projection.onMeasured(database) : Step.NOTHING;
     }
 
     private void onFailed(Upload upload, String reason) {

@@ -100,6 +100,7 @@ public final class HistoryEventHandler {
         }
         return switch (timer) {
             case ARCHIVE -> Step.act(() -> archiving.onUploadDue(database));
+            case RECORD_ARCHIVE -> Step.act(() -> archiving.onRecordDue(database));
             case FIND_END ->
                 Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
             case RESTORE_DEADLINE -> restoration.onDeadline(database);

@@ -32,6 +32,8 @@ public enum Timer {
     TELL_WAKE,
     /** The WAL that is not in object storage yet is to be uploaded. */
     ARCHIVE,
+    /** The journal is to record up to what time the archive of a running database is complete. */
+    RECORD_ARCHIVE,
     /** The end of the WAL is to be asked for, for the first time or again. */
     FIND_END,
     /** A caller has waited long enough for the archive. */

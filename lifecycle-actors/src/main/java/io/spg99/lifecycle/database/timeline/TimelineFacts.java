@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.timeline;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.database.StoredArchive;
 import io.spg99.lifecycle.database.event.Measures;
 
 /** Facts about a database's timeline that several parts of its actor derive from the persistent state. */
@@ -25,10 +26,6 @@ public final class TimelineFacts {
 
     /** Returns true if no generation runs, and object storage has all WAL of the timeline. */
     public static boolean isFullyArchived(Existing database, Measures known) {
-        return database.isAsleep()
-                && (!database.hasStarted()
-                        || known.archive()
-                                .filter(archive -> archive.generation() == database.generation())
-                                .isPresent());
+        return StoredArchive.of(database, known).complete();
     }
 }

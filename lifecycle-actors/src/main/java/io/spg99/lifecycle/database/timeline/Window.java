@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.database.StoredArchive;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
@@ -75,14 +76,12 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
     }
 
     public static Lsn archivedEnd(Existing database, Measures known) {
-        return known.archive()
-                .map(Measures.Archive::end)
-                .orElse(database.made().timeline().end());
+        return StoredArchive.of(database, known).end();
     }
 
     /** Returns the time before which every acknowledged commit is in object storage. */
     public static Instant archivedAt(Existing database, Measures known) {
-        return known.archive().map(Measures.Archive::at).orElse(database.timelineSince());
+        return StoredArchive.of(database, known).at();
     }
 
     public Lsn earliestLsn() {

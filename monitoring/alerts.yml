@@ -66,7 +66,7 @@ groups:
           severity: warning
         annotations:
           summary: The copy of the bucket is too old
-          description: The passes of 'spg99 backup copy' have stopped, or their checks fail.
+          description: The passes of 'spg99 backup copy' have stopped or fail, or a database is not being archived.
           runbook_url: operations/alerts.md#spg99backupcopyold
       - alert: Spg99ClusterFull
         expr: max by (job) (spg99_health_problems{kind="cluster_full"}) > 0

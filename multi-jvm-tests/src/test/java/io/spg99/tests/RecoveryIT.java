@@ -364,7 +364,9 @@ class RecoveryIT {
         killed.destroy();
         killed.waitFor();
         for (int repetition = 0; repetition < 2; repetition++) {
-            Exit exit = Exit.of(recovery.startRecover("--yes"));
+            Exit exit = Exit.of(recovery.startRecover("--yes", "--read-limit", repetition == 0 ? "0" : "1GB"));
+            String result = repetition == 0 ? "UNVERIFIED: [^\n]*" : "ok";
+            assertTrue(exit.output().matches("(?s).*\ndemo/app [^\n]* " + result + "\n.*"), exit.output());
             assertEquals(1, exit.code(), exit.output());
             assertTrue(exit.output().contains("(recovery 1), except for"), exit.output());
         }

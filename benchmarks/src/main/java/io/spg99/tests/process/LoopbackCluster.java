@@ -1,6 +1,7 @@
 package io.spg99.tests.process;
 
 import io.spg99.cluster.machine.Joining;
+import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 
 /** Three nodes with all roles, as in the manual. Each has a loopback address of its own, so it needs no root. */
 public final class LoopbackCluster implements AutoCloseable {
@@ -28,10 +30,12 @@ public final class LoopbackCluster implements AutoCloseable {
             "127.%d.%d.".formatted(ProcessHandle.current().pid() % 250 + 1, CLUSTERS.incrementAndGet() % 250);
 
     private final Path root;
+    private final boolean sharesDirectory;
     private final List<ClusterNodeProcess> nodes = new ArrayList<>();
 
-    private LoopbackCluster(Path root) {
+    private LoopbackCluster(Path root, boolean sharesDirectory) {
         this.root = root;
+        this.sharesDirectory = sharesDirectory;
     }
 
     /**
@@ -41,10 +45,26 @@ public final class LoopbackCluster implements AutoCloseable {
      * @param otherBuild a class path, or empty for this JVM's
      */
     public static LoopbackCluster start(Path root, String settings, Optional<String> otherBuild) throws IOException {
-        LoopbackCluster cluster = new LoopbackCluster(root);
+        return start(new LoopbackCluster(root, false), node -> settings, otherBuild);
+    }
+
+    /**
+     * Starts nodes whose object storage is the directory {@code objects} of the first one.
+     *
+     * @param roles of each node, separated by commas
+     */
+    public static LoopbackCluster startOnDirectory(Path root, List<String> roles) throws IOException {
+        return start(
+                new LoopbackCluster(root, true),
+                node -> "spg99.node.roles = [%s]\n".formatted(roles.get(node - 1)),
+                Optional.empty());
+    }
+
+    private static LoopbackCluster start(
+            LoopbackCluster cluster, IntFunction<String> settings, Optional<String> otherBuild) throws IOException {
         try {
             for (int node = 1; node <= NODES; node++) {
-                cluster.add(node, settings, otherBuild);
+                cluster.add(node, settings.apply(node), otherBuild);
             }
             await("the nodes", () -> cluster.nodes.stream().allMatch(ClusterNodeProcess::isReady));
             return cluster;
@@ -66,6 +86,10 @@ public final class LoopbackCluster implements AutoCloseable {
             String token =
                     api().post("/v2/nodes/tokens", "{}").body().path("token").asText();
             Joining.run(config, token, said -> {});
+            if (sharesDirectory) {
+                FileTree.delete(data(node).resolve("objects"));
+                Files.createSymbolicLink(data(node).resolve("objects"), data(1).resolve("objects"));
+            }
         }
         nodes.add(ClusterNodeProcess.start(List.of(), config, address(node), otherBuild));
     }
@@ -106,7 +130,12 @@ public final class LoopbackCluster implements AutoCloseable {
         return subnet + node;
     }
 
-    private Path data(int node) {
+    /** Stops a node in order. */
+    public void stop(int node) {
+        nodes.get(node - 1).stop();
+    }
+
+    public Path data(int node) {
         return root.resolve("db" + node);
     }
 

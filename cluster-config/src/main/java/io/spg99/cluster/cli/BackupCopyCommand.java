@@ -6,6 +6,7 @@ import io.spg99.cluster.recovery.Site;
 import io.spg99.cluster.site.CopyTarget;
 import io.spg99.cluster.site.RecoverySite;
 import io.spg99.compute.log.ShownText;
+import io.spg99.storage.backup.CopyPass;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,6 +74,14 @@ final class BackupCopyCommand implements Callable<Integer> {
             description = "How long a pass waits for earlier commits to reach the bucket (default: 10s).")
     private Duration archiveLag = Duration.ofSeconds(10);
 
+    @Option(
+            names = "--verify-within",
+            paramLabel = "TIME",
+            converter = Time.class,
+            description = "The passes read every object of the copy again within this time (default: 7d). With 0, each"
+                    + " pass reads all.")
+    private Duration verifyWithin = CopyPass.VERIFY_WITHIN;
+
     @Option(names = "--platform", paramLabel = "ID", description = "The platform to copy, if the bucket has several.")
     private @Nullable String platform;
 
@@ -100,9 +109,9 @@ final class BackupCopyCommand implements Callable<Integer> {
         BackupCopy copy = new BackupCopy(
                 site, CopyTarget.of(site, to), Optional.ofNullable(platform), keepDeleted, archiveLag, this::say);
         if (every != null) {
-            copy.repeat(every);
+            copy.repeat(every, verifyWithin);
         }
-        return copy.once() ? 0 : 1;
+        return copy.once(verifyWithin) ? 0 : 1;
     }
 
     private CommandLine commandLine() {

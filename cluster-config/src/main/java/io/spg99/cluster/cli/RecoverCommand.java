@@ -1,14 +1,17 @@
 package io.spg99.cluster.cli;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.recovery.Recovery;
 import io.spg99.compute.log.ShownText;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,6 +53,14 @@ final class RecoverCommand implements Callable<Integer> {
     private boolean replay;
 
     @Option(
+            names = "--read-limit",
+            paramLabel = "SIZE",
+            converter = Size.class,
+            description = "Verify all objects of as many databases as fit into this size (default: 4GiB). The report"
+                    + " marks the others. --replay verifies all.")
+    private @Nullable Long readLimit;
+
+    @Option(
             names = {"-y", "--yes"},
             description = "Do not ask for confirmation.")
     private boolean yes;
@@ -63,6 +74,18 @@ final class RecoverCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
+    /** Demands a unit, because a bare number would mean bytes. */
+    static final class Size implements CommandLine.ITypeConverter<Long> {
+
+        @Override
+        public Long convert(String text) {
+            if (!text.matches("[0-9]{1,6}[MGT]i?B|0")) {
+                throw new CommandLine.TypeConversionException("expected 0, or a size such as 500MB, 20GiB or 1TB");
+            }
+            return ConfigFactory.parseMap(Map.of("size", text)).getBytes("size");
+        }
+    }
+
     @Override
     public Integer call() throws IOException {
         if (!check && !yes && terminal().isEmpty()) {
@@ -70,7 +93,8 @@ final class RecoverCommand implements Callable<Integer> {
                     + " change nothing");
         }
         Recovery opened = Recovery.open(options.site(), keys, options.passphrase(), replay, this::say);
-        Recovery recovery = outdatedKeys ? opened.withOutdatedKeys() : opened;
+        Recovery limited = readLimit == null ? opened : opened.withReadLimit(readLimit);
+        Recovery recovery = outdatedKeys ? limited.withOutdatedKeys() : limited;
         boolean complete = check ? recovery.check() : recovery.recover(force, this::confirm);
         return complete ? 0 : 1;
     }

@@ -12,12 +12,15 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.cluster.site.RecoverySite;
 import io.spg99.lifecycle.catalog.PlatformKeyRows.Fingerprints;
+import io.spg99.storage.backup.CopyRecords.CompletePass;
+import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -130,12 +133,21 @@ class KeyBackupTest {
         Fingerprints catalog = new Fingerprints(Optional.of(key), Optional.empty());
         Recovery recovery = open(dev(data), Map.of());
 
-        recovery.checkKeys(catalog, 0);
-        assertRefused("keep the earlier key file", () -> recovery.checkKeys(catalog, 1));
+        recovery.checkKeys(catalog, 0, Optional.empty());
+        assertRefused("keep the earlier key file", () -> recovery.checkKeys(catalog, 1, Optional.empty()));
         assertEquals(List.of(), said);
 
-        recovery.withOutdatedKeys().checkKeys(catalog, 1);
+        recovery.withOutdatedKeys().checkKeys(catalog, 1, Optional.empty());
         assertTrue(said.getFirst().contains("spg99 tenant rotate"), said::toString);
+    }
+
+    @Test
+    void givenACopyFromBeforeARotation_thenTheRefusalNamesTheTimeOfTheKeyFileThatFits() throws IOException {
+        Fingerprints catalog = new Fingerprints(Optional.of("the key before the rotation"), Optional.empty());
+        Optional<CompletePass> pass = Optional.of(new CompletePass(Lsn.ZERO, Instant.parse("2030-01-01T00:00:00Z")));
+        Recovery recovery = open(dev(data), Map.of());
+
+        assertRefused("was current at 2030-01-01 00:00:00.000 UTC", () -> recovery.checkKeys(catalog, 0, pass));
     }
 
     @Test

@@ -11,8 +11,9 @@ import java.time.format.DateTimeParseException;
 import java.util.Optional;
 
 /**
- * The file in a data directory with the time at which the last good pass of {@code spg99 backup copy} began. Through it
- * health learns of copies, although the command may not write to the bucket and the nodes may not read the copy.
+ * The file in a data directory with the oldest moment that a database has reached in the copy, as of the last good pass
+ * of {@code spg99 backup copy}. Through it health learns of copies, although the command may not write to the bucket
+ * and the nodes may not read the copy.
  */
 public final class LastCopyFile {
 
@@ -21,13 +22,13 @@ public final class LastCopyFile {
     private LastCopyFile() {}
 
     /** Returns false, and writes nothing, if no node has run in this directory. */
-    public static boolean write(Path data, Instant beganAt) throws IOException {
+    public static boolean write(Path data, Instant moment) throws IOException {
         if (!Files.isDirectory(KeyPaths.pki(data))) {
             return false;
         }
         Path file = data.resolve(NAME);
         io.spg99.storage.file.DurableFiles.replace(
-                file, ByteBuffer.wrap((beganAt + "\n").getBytes(StandardCharsets.US_ASCII)));
+                file, ByteBuffer.wrap((moment + "\n").getBytes(StandardCharsets.US_ASCII)));
         // The command may run as root, with any umask.
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         return true;

@@ -17,11 +17,14 @@ import java.util.stream.Stream;
 /** Judges the last good copy of the bucket. A platform that was never copied has no fault and no series. */
 final class BackupCopyAge {
 
-    /** @param node the one whose data directory has the time */
-    record Copy(String node, Instant beganAt) {
+    /**
+     * @param node the one whose data directory has the time
+     * @param moment the copy has every commit of every database up to here
+     */
+    record Copy(String node, Instant moment) {
 
         long ageSeconds(Instant now) {
-            return Math.max(0, Duration.between(beganAt, now).toSeconds());
+            return Math.max(0, Duration.between(moment, now).toSeconds());
         }
     }
 
@@ -31,26 +34,26 @@ final class BackupCopyAge {
     BackupCopyAge(MeterRegistry meters, Duration limit) {
         this.limit = limit;
         this.gauge = new LabelledGauges(MultiGauge.builder("spg99.backup.copy.age.seconds")
-                .description("The time since the last good pass of 'spg99 backup copy' began")
+                .description("The age of the oldest database in the last good copy of the bucket")
                 .register(meters));
     }
 
     static Optional<Copy> newest(Stream<NodeReport> reports) {
         return reports.filter(report -> report.backupCopyAt() != null)
                 .map(report -> new Copy(report.name(), Objects.requireNonNull(report.backupCopyAt())))
-                .max(Comparator.comparing(Copy::beganAt));
+                .max(Comparator.comparing(Copy::moment));
     }
 
     /** Sets the metric, and returns a fault if the copy is too old. */
     Optional<Fault> judge(Optional<Copy> newest, Instant now) {
         gauge.set(newest.map(copy -> Map.of(Tags.empty(), copy.ageSeconds(now))).orElse(Map.of()));
-        return newest.filter(copy -> copy.beganAt().plus(limit).isBefore(now))
+        return newest.filter(copy -> copy.moment().plus(limit).isBefore(now))
                 .map(copy -> new Fault(
                         Kind.BACKUP_COPY,
                         copy.node(),
                         "",
-                        "the last good copy of the bucket is from "
-                                + copy.beganAt().truncatedTo(ChronoUnit.SECONDS),
+                        "the copy of the bucket has all commits only up to "
+                                + copy.moment().truncatedTo(ChronoUnit.SECONDS),
                         ("run 'spg99 backup copy' on %s, and read its output; if you no longer make copies, delete %s"
                                         + " from the data directory there")
                                 .formatted(copy.node(), LastCopyFile.NAME)));

@@ -17,7 +17,10 @@ import java.util.Optional;
 record Assessment(TimelineOwner owner, Verdict verdict, Optional<Reach> reach, String note) {
 
     enum Verdict {
+        /** All its objects were read, and are intact. */
         RECOVERABLE,
+        /** All its objects exist, but its layers and its older WAL were not read. */
+        UNREAD,
         /** It was being created or deleted, which continues after the recovery. */
         UNFINISHED,
         /** It can be recovered completely, but a copy or an object that only saves time is damaged. */
@@ -36,16 +39,41 @@ record Assessment(TimelineOwner owner, Verdict verdict, Optional<Reach> reach, S
 
     /** @param damage the worst first */
     Assessment with(List<Damage> damage) {
-        if (damage.isEmpty() || verdict != Verdict.RECOVERABLE) {
+        if (damage.isEmpty() || !isSound()) {
             return this;
         }
         Damage worst = damage.getFirst();
-        String others = damage.size() > 1 ? " (and %d more objects)".formatted(damage.size() - 1) : "";
         return new Assessment(
                 owner,
                 worst.effect() == Damage.Effect.NONE ? Verdict.DAMAGED : Verdict.INCOMPLETE,
                 reach,
-                "%s: %s%s".formatted(worst.object(), worst.problem(), others));
+                "%s: %s%s".formatted(worst.object(), worst.problem(), others(damage)));
+    }
+
+    /** Returns the same result, for a check that has not read the large objects. */
+    Assessment unread() {
+        return verdict == Verdict.RECOVERABLE ? new Assessment(owner, Verdict.UNREAD, reach, note) : this;
+    }
+
+    /** @param faults the objects that a pass of the copy could neither copy nor mend, which cause any other problem */
+    Assessment withFaults(List<String> faults) {
+        if (faults.isEmpty() || verdict == Verdict.UNFINISHED) {
+            return this;
+        }
+        return new Assessment(
+                owner,
+                verdict == Verdict.LOST ? Verdict.LOST : Verdict.INCOMPLETE,
+                reach,
+                faults.getFirst() + others(faults));
+    }
+
+    private static String others(List<?> objects) {
+        return objects.size() > 1 ? " (and %d more objects)".formatted(objects.size() - 1) : "";
+    }
+
+    /** Returns true if the check has found nothing wrong. */
+    boolean isSound() {
+        return verdict == Verdict.RECOVERABLE || verdict == Verdict.UNREAD;
     }
 
     String name() {

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param platform needed only if the bucket has several
  * @param keepDeleted how long the copy keeps what the source has deleted
- * @param archiveLag how long a commit may take to reach the bucket
+ * @param archiveLag how long a pass waits for the latest commits to reach the bucket
  */
 public record BackupCopy(
         Site site,
@@ -36,8 +36,11 @@ public record BackupCopy(
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupCopy.class);
 
-    /** Timelines at once, and objects of each. A layer has up to 256 MB, so the temporary files stay below 4 GB. */
-    private static final int PARALLEL = 4;
+    /** Timelines at once. A small one mostly waits for listings, so there are more of them than of transfers. */
+    private static final int PARALLEL = 32;
+
+    /** An idle database and an idle catalog prove that they are archived every ten and five minutes. */
+    private static final Duration USUAL_LAG = Duration.ofMinutes(15);
 
     private static final int MOST_PROBLEMS = 100;
 
@@ -59,6 +62,11 @@ public record BackupCopy(
      * @throws UserError if the user must change something first
      */
     public boolean once() throws IOException {
+        return once(CopyPass.VERIFY_WITHIN);
+    }
+
+    /** @param verifyWithin the passes read every object of the copy again within this time */
+    public boolean once(Duration verifyWithin) throws IOException {
         if (site.hasOwnCatalog()) {
             throw new UserError("a copy could not be recovered: " + Recovery.OWN_CATALOG);
         }
@@ -69,7 +77,7 @@ public record BackupCopy(
             }
             try (Site.Bucket copy = target.write();
                     TemporaryDirectory scratch = TemporaryDirectory.create()) {
-                return pass(source, copy.objects(), scratch);
+                return pass(source, copy.objects(), scratch, verifyWithin);
             }
         } catch (CopyRefusedException e) {
             throw new UserError("cannot copy %s to %s: %s".formatted(site.bucketName(), target.name(), e.getMessage()));
@@ -78,10 +86,15 @@ public record BackupCopy(
 
     /** Begins a pass at each interval until the process ends. A pass that fails is reported, and ends nothing. */
     public void repeat(Duration interval) throws InterruptedIOException {
+        repeat(interval, CopyPass.VERIFY_WITHIN);
+    }
+
+    /** @param verifyWithin as for {@link #once(Duration)} */
+    public void repeat(Duration interval, Duration verifyWithin) throws InterruptedIOException {
         while (true) {
             long began = System.nanoTime();
             try {
-                once();
+                once(verifyWithin);
             } catch (UserError e) {
                 say.accept("The pass has failed: " + e.getMessage());
             } catch (IOException | RuntimeException e) {
@@ -126,40 +139,62 @@ public record BackupCopy(
         return new TimelineId(platform.orElse(found.getFirst()));
     }
 
-    private boolean pass(CopyPass.Source source, ObjectStore copy, TemporaryDirectory scratch) throws IOException {
+    private boolean pass(CopyPass.Source source, ObjectStore copy, TemporaryDirectory scratch, Duration verifyWithin)
+            throws IOException {
         CopyProgress progress = new CopyProgress(say);
         CopyPass pass = new CopyPass(
-                source,
-                copy,
-                new CopyPass.Settings(scratch.path(), keepDeleted, PARALLEL, Clock.systemUTC()),
-                progress);
-        Instant began = pass.beganAt().truncatedTo(ChronoUnit.MILLIS);
-        say.accept("Copying %s to %s, with the commits up to %s UTC."
-                .formatted(site.bucketName(), target.name(), Report.format(began)));
+                        source,
+                        copy,
+                        new CopyPass.Settings(scratch.path(), keepDeleted, PARALLEL, Clock.systemUTC()),
+                        progress)
+                .verifyingWithin(verifyWithin);
+        say.accept("Copying %s to %s.".formatted(site.bucketName(), target.name()));
         if (archiveLag.isPositive()) {
-            say.accept("Waiting %d s, until the last of them are in the bucket …".formatted(archiveLag.toSeconds()));
+            say.accept("Waiting %d s for the latest commits to reach the bucket …".formatted(archiveLag.toSeconds()));
             pause(archiveLag);
         }
-        CopyPass.Checked checked = pass.run(new CopyCheck(site, source.platform(), say));
-        checked.problems().stream().limit(MOST_PROBLEMS).forEach(problem -> say.accept("  " + problem));
-        say.accept("Copied %s in %d s."
-                .formatted(
-                        progress.copied(),
-                        Duration.between(began, Instant.now()).toSeconds()));
-        if (!checked.passed()) {
-            say.accept("The check failed: a recovery from the copy would lose data. Run 'spg99 recover --check' to see"
-                    + " whether the source lacks it too.");
-            return false;
+        try (CopyCheck check = new CopyCheck(site, source.platform(), pass, say)) {
+            CopyPass.Checked checked = pass.run(check);
+            say.accept("Copied and verified %s, and read %s of the copy again, in %d s."
+                    .formatted(
+                            progress.copied(),
+                            progress.reread(),
+                            Duration.between(pass.beganAt(), Instant.now()).toSeconds()));
+            report(pass, checked, check.momentsOf(checked));
+            return checked.passed();
         }
-        tellHealth(began);
-        say.accept(
-                "The check passed: the platform can be recovered from the copy, with the file of 'spg99 backup keys'.");
-        return true;
     }
 
-    private void tellHealth(Instant began) {
+    private void report(CopyPass pass, CopyPass.Checked checked, CopyMoments moments) {
+        if (pass.isComplete()) {
+            moments.print(say);
+        }
+        if (!checked.passed()) {
+            say.accept("These databases have a problem:");
+            checked.problems().stream().limit(MOST_PROBLEMS).forEach(problem -> say.accept("  " + problem));
+            say.accept(
+                    pass.isComplete()
+                            ? "All other databases are copied, and can be recovered."
+                            : "The copy keeps its earlier catalog, because only that recovers one of them. A newer"
+                                    + " database is an unknown timeline after a recovery.");
+            say.accept("The check failed: a recovery from the copy could lose data. Run 'spg99 db verify' for these"
+                    + " databases, to see whether the source is damaged.");
+            return;
+        }
+        Instant oldest = moments.oldest().truncatedTo(ChronoUnit.MILLIS);
+        if (oldest.plus(USUAL_LAG).isBefore(pass.beganAt())) {
+            say.accept("Warning: the bucket proves nothing after the oldest of these moments. If the platform has run"
+                    + " since then, its WAL is not being archived: see 'spg99 status'.");
+        }
+        tellHealth(oldest);
+        say.accept(("The check passed: the platform can be recovered from the copy, with the commits up to %s UTC."
+                        + " That needs the file of 'spg99 backup keys'.")
+                .formatted(Report.format(oldest)));
+    }
+
+    private void tellHealth(Instant oldest) {
         try {
-            if (!LastCopyFile.write(site.data(), began)) {
+            if (!LastCopyFile.write(site.data(), oldest)) {
                 say.accept("Health does not show this copy, because no node runs in %s.".formatted(site.data()));
             }
         } catch (IOException e) {

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.catalog.StoredDatabases;
+import io.spg99.lifecycle.database.StoredArchive;
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.storage.history.TimelineOwner;
 import java.sql.Connection;
@@ -31,8 +32,11 @@ final class CatalogReader implements AutoCloseable {
             FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
             ORDER BY 2, 3""";
 
-    /** @param stored empty if the database's events cannot be read */
-    record Entry(TimelineOwner owner, Optional<StoredDatabase> stored) {}
+    /**
+     * @param stored empty if the database's events cannot be read
+     * @param archive also empty if the database has no timeline yet
+     */
+    record Entry(TimelineOwner owner, Optional<StoredDatabase> stored, Optional<StoredArchive> archive) {}
 
     /** It runs no actors, and is needed only for the journal's serializers. */
     private final ActorSystem system;
@@ -53,7 +57,7 @@ final class CatalogReader implements AutoCloseable {
                 ResultSet rows = statement.executeQuery(DATABASES)) {
             while (rows.next()) {
                 TimelineOwner owner = new TimelineOwner(rows.getString(1), rows.getString(2), rows.getString(3));
-                entries.add(new Entry(owner, replay(connection, owner.databaseId())));
+                entries.add(replay(connection, owner));
             }
         }
         return entries;
@@ -69,12 +73,14 @@ final class CatalogReader implements AutoCloseable {
         }
     }
 
-    private Optional<StoredDatabase> replay(Connection connection, String database) throws SQLException {
+    private Entry replay(Connection connection, TimelineOwner owner) throws SQLException {
+        String database = owner.databaseId();
         try {
-            return Optional.of(StoredDatabases.read(connection, SerializationExtension.get(system), database));
+            List<Object> journal = StoredDatabases.entries(connection, SerializationExtension.get(system), database);
+            return new Entry(owner, Optional.of(StoredDatabase.replay(journal)), StoredArchive.replay(journal));
         } catch (IllegalStateException e) {
             LOG.error("cannot read the events of a database: database={}", database, e);
-            return Optional.empty();
+            return new Entry(owner, Optional.empty(), Optional.empty());
         }
     }
 

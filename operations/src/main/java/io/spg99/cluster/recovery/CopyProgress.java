@@ -10,12 +10,17 @@ final class CopyProgress implements CopyPass.Progress {
 
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
+    private static final int MOST_NAMED = 100;
+
     private final Consumer<String> say;
     private long saidAt = System.nanoTime();
     private int timelines;
     private int timelinesDone;
     private long objects;
     private long bytes;
+    private long objectsReread;
+    private long bytesReread;
+    private long mended;
 
     CopyProgress(Consumer<String> say) {
         this.say = say;
@@ -45,15 +50,37 @@ final class CopyProgress implements CopyPass.Progress {
         sayIfDue();
     }
 
+    @Override
+    public synchronized void onReread(long length) {
+        objectsReread++;
+        bytesReread += length;
+        sayIfDue();
+    }
+
+    @Override
+    public synchronized void onMended(String key) {
+        if (++mended <= MOST_NAMED) {
+            say.accept("Warning: %s was damaged in the copy, and is mended from the source.".formatted(key));
+        }
+    }
+
     private void sayIfDue() {
         if (System.nanoTime() - saidAt >= INTERVAL.toNanos()) {
             saidAt = System.nanoTime();
-            say.accept("  " + copied()
+            say.accept("  " + copied() + " copied, " + reread() + " read again"
                     + (timelines == 0 ? "" : ", %d of %d timelines".formatted(timelinesDone, timelines)));
         }
     }
 
     synchronized String copied() {
+        return amount(objects, bytes);
+    }
+
+    synchronized String reread() {
+        return amount(objectsReread, bytesReread);
+    }
+
+    private static String amount(long objects, long bytes) {
         return String.format(Locale.ROOT, "%d objects (%.1f MiB)", objects, bytes / (double) (1 << 20));
     }
 }

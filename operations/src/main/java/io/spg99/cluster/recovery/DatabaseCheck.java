@@ -16,6 +16,7 @@ import io.spg99.storage.retention.Fallback;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
@@ -27,10 +28,12 @@ import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -57,12 +60,24 @@ final class DatabaseCheck {
     private final Workspace workspace;
     private final boolean replay;
     private final boolean ofCopy;
+    private final long readLimit;
+
+    /** The large objects that were read. Databases share base images, and branches share layers. */
+    private final Set<String> intact = ConcurrentHashMap.newKeySet();
+
+    /** The IDs of the databases that are read completely. Guarded by itself. */
+    private final Set<String> admitted = new HashSet<>();
+
+    /** Their size, with the same guard. */
+    private long admittedBytes;
 
     /**
      * @param replay each database is also sealed, in an overlay
      * @param ofCopy the bucket is a copy, whose histories have gaps if a retention is shorter than its interval
+     * @param readLimit without a replay, databases are read completely only as long as they fit into so many bytes
      */
-    DatabaseCheck(ObjectStore bucket, Workspace workspace, boolean replay, boolean ofCopy) {
+    DatabaseCheck(ObjectStore bucket, Workspace workspace, boolean replay, boolean ofCopy, long readLimit) {
+        this.readLimit = readLimit;
         this.ofCopy = ofCopy;
         this.bucket = bucket;
         this.workspace = workspace;
@@ -73,8 +88,8 @@ final class DatabaseCheck {
         return Parallel.map(entries, replay ? REPLAYS_AT_ONCE : CHECKS_AT_ONCE, this::checkInTime);
     }
 
-    private Assessment checkInTime(CatalogReader.Entry entry) throws IOException {
-        Duration limit = replay ? REPLAY_LIMIT : CHECK_LIMIT;
+    Assessment checkInTime(CatalogReader.Entry entry) throws IOException {
+        Duration limit = replay || readLimit > 0 ? REPLAY_LIMIT : CHECK_LIMIT;
         FutureTask<Assessment> check = new FutureTask<>(() -> check(entry));
         Thread.ofPlatform().daemon().name("database-check").start(check);
         try {
@@ -112,14 +127,49 @@ final class DatabaseCheck {
         if (new Pins(bucket).isDeleted(base.timeline().timeline())) {
             return Assessment.of(owner, Verdict.UNFINISHED, "its data was deleted after the catalog's last commit");
         }
-        return checkTimeline(owner, base, stored.knownEnd()).with(verify(owner, stored.contents()));
+        return verify(checkTimeline(owner, base, stored.knownEnd()), stored.contents());
     }
 
-    /** Only a check with a replay reads all layers and all WAL. Any other one finds the objects that are missing. */
-    List<Damage> verify(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
-        List<Damage> damage = new Verifier(bucket, owner, timelines, replay, Verifier.SETTLING)
-                .allowingGaps(ofCopy)
-                .verify();
+    /** Adds what is wrong with the objects. Of a database that does not fit, it finds only those that are missing. */
+    Assessment verify(Assessment found, List<StoredTimeline> timelines) throws IOException {
+        boolean readsAll = replay || admit(found.owner(), timelines);
+        Assessment verified = found.with(damage(found.owner(), timelines, readsAll));
+        return readsAll ? verified : verified.unread();
+    }
+
+    /** A database stays admitted, or a second check would not find the damage that the first has found. */
+    private boolean admit(TimelineOwner owner, List<StoredTimeline> timelines) throws IOException {
+        if (readLimit == 0) {
+            return false;
+        }
+        long bytes = unreadBytes(timelines);
+        synchronized (admitted) {
+            if (admittedBytes + bytes <= readLimit && admitted.add(owner.databaseId())) {
+                admittedBytes += bytes;
+            }
+            return admitted.contains(owner.databaseId());
+        }
+    }
+
+    private long unreadBytes(List<StoredTimeline> timelines) throws IOException {
+        long bytes = 0;
+        Set<StoredObject> shared = new HashSet<>();
+        for (StoredTimeline timeline : timelines) {
+            SnapshotStore snapshots = new SnapshotStore(bucket, timeline.id());
+            bytes += snapshots.storedBytes();
+            new ManifestHeads(REQUESTS_AT_ONCE)
+                    .list(snapshots).readable().stream()
+                            .flatMap(head -> head.objects().stream())
+                            .filter(object -> !snapshots.owns(object.key()) && !intact.contains(object.key()))
+                            .forEach(shared::add);
+        }
+        return bytes + shared.stream().mapToLong(StoredObject::bytes).sum();
+    }
+
+    private List<Damage> damage(TimelineOwner owner, List<StoredTimeline> timelines, boolean readsAll)
+            throws IOException {
+        Verifier verifier = new Verifier(bucket, owner, timelines, readsAll, Verifier.SETTLING).allowingGaps(ofCopy);
+        List<Damage> damage = (readsAll ? verifier.sharing(intact) : verifier).verify();
         Set<String> replaced =
                 damage.isEmpty() ? Set.of() : replacedByWal(timelines.getFirst().base());
         if (replaced.isEmpty()) {

@@ -42,6 +42,7 @@ public final class KeyBackup {
         say.accept(
                 "Wrote %s. Keep it and its passphrase away from the platform's machines and bucket.".formatted(file));
         say.accept("It stays valid until you rotate a key. To test it, run 'spg99 recover --check'.");
+        say.accept("Keep an earlier key file until that check passes with this one, on the bucket and on each copy.");
         warnIfNotEnough(site, keys, say);
     }
 

@@ -49,17 +49,23 @@ public final class Recovery {
     /** After two of these, the bucket's catalog has what happened before the first round. */
     private static final Duration ROUND_PAUSE = Duration.ofSeconds(5);
 
+    /** Reading more would delay a recovery by minutes. */
+    private static final long READ_LIMIT = 4L << 30;
+
     private final Site site;
     private final PlatformKeys keys;
     private final boolean replay;
     private final boolean outdatedKeys;
+    private final long readLimit;
     private final Consumer<String> say;
 
-    private Recovery(Site site, PlatformKeys keys, boolean replay, boolean outdatedKeys, Consumer<String> say) {
+    private Recovery(
+            Site site, PlatformKeys keys, boolean replay, boolean outdatedKeys, long readLimit, Consumer<String> say) {
         this.site = site;
         this.keys = keys;
         this.replay = replay;
         this.outdatedKeys = outdatedKeys;
+        this.readLimit = readLimit;
         this.say = say;
     }
 
@@ -75,12 +81,17 @@ public final class Recovery {
             throw new UserError(OWN_CATALOG);
         }
         KeyFile file = KeyFile.parse(keyFile.toString(), TextFile.read("--keys", keyFile));
-        return new Recovery(site, file.decrypt(passphrase.read()), replay, false, say);
+        return new Recovery(site, file.decrypt(passphrase.read()), replay, false, READ_LIMIT, say);
     }
 
     /** Returns a recovery that goes on if a key was rotated after the key file was saved. */
     public Recovery withOutdatedKeys() {
-        return new Recovery(site, keys, replay, true, say);
+        return new Recovery(site, keys, replay, true, readLimit, say);
+    }
+
+    /** Returns a recovery whose check reads the databases completely as long as they fit into so many bytes. */
+    public Recovery withReadLimit(long bytes) {
+        return new Recovery(site, keys, replay, outdatedKeys, bytes, say);
     }
 
     /** Returns true if a recovery would bring back all that the platform had, but for its last seconds. */
@@ -198,7 +209,7 @@ public final class Recovery {
         Optional<CompletePass> copied = Survey.lastPass(system, bucket);
         copied.ifPresent(pass -> say.accept(
                 "This is a copy. Its last complete pass began at %s UTC.".formatted(Report.format(pass.beganAt()))));
-        DatabaseCheck check = new DatabaseCheck(bucket, workspace, replay, copied.isPresent());
+        DatabaseCheck check = new DatabaseCheck(bucket, workspace, replay, copied.isPresent(), readLimit);
         Map<String, Assessment> assessments = new HashMap<>();
         try (CatalogReader reader = new CatalogReader(site.settings())) {
             for (int round = 1; ; round++) {
@@ -227,7 +238,7 @@ public final class Recovery {
                         outlooks(survey, workspace));
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
-                    checkKeys(survey.keys(), survey.unreadable());
+                    checkKeys(survey.keys(), survey.unreadable(), copied);
                     return report;
                 }
                 say.accept("Something is missing. Checking again, because a running platform may be changing it …");
@@ -245,18 +256,27 @@ public final class Recovery {
         return outlooks;
     }
 
-    /** @param unreadable how many of the catalog's secrets the key file cannot decrypt */
-    void checkKeys(Fingerprints catalog, long unreadable) throws IOException {
+    /**
+     * @param unreadable how many of the catalog's secrets the key file cannot decrypt
+     * @param copied the last complete pass, if the bucket is a copy
+     */
+    void checkKeys(Fingerprints catalog, long unreadable, Optional<CompletePass> copied) throws IOException {
         List<String> differences = keys.differences(catalog);
         if (differences.isEmpty()) {
             checkSecrets(unreadable);
             return;
         }
-        String cause = "the key file is outdated, because a key was rotated. " + String.join(" ", differences);
+        String cause = (copied.isPresent()
+                        ? "the key file has other keys than the catalog in the copy, because a key was rotated. "
+                        : "the key file is outdated, because a key was rotated. ")
+                + String.join(" ", differences);
         if (!outdatedKeys) {
-            throw new UserError(cause + " Use the file that was saved after the last rotation, or the one before it if"
-                    + " that rotation was only seconds before the bucket's last commit. If that file is lost, add"
-                    + " --outdated-keys");
+            String remedy = copied.map(pass -> (" Use the file that was current at %s UTC, when the copy's last pass"
+                                    + " began. A later file fits only after another pass.")
+                            .formatted(Report.format(pass.beganAt())))
+                    .orElse(" Use the file that was saved after the last rotation, or the one before it if that"
+                            + " rotation was only seconds before the bucket's last commit.");
+            throw new UserError(cause + remedy + " If that file is lost, add --outdated-keys");
         }
         say.accept("Warning: " + cause);
     }

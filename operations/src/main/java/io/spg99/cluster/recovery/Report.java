@@ -28,7 +28,7 @@ record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> ou
             DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS").withZone(ZoneOffset.UTC);
 
     /** No tenant or database can have this name. */
-    private static final String CATALOG = "(catalog)";
+    static final String CATALOG = "(catalog)";
 
     /** Another platform under the same prefix may have thousands. */
     private static final int MOST_UNKNOWN = 100;
@@ -80,8 +80,20 @@ record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> ou
         say.accept(row(columns, CATALOG, survey.catalog()));
         databases.forEach(assessment -> say.accept(row(columns, assessment.name(), assessment)));
         say.accept("");
+        printUnread(say);
         printLosses(say);
         printUnknownTimelines(bucket, say);
+    }
+
+    private void printUnread(Consumer<String> say) {
+        long unread = all().filter(it -> it.verdict() == Verdict.UNREAD).count();
+        if (unread > 0) {
+            say.accept(
+                    "The databases marked UNVERIFIED (%d) did not fit into --read-limit, and may have damaged blocks."
+                            .formatted(unread));
+            say.accept("Raise that limit, or run 'spg99 db verify' for them while the platform runs.");
+            say.accept("");
+        }
     }
 
     private void printLosses(Consumer<String> say) {
@@ -109,6 +121,7 @@ record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> ou
                 assessment.reach().map(reach -> reach.end().toString()).orElse("-"),
                 switch (assessment.verdict()) {
                             case RECOVERABLE -> needs.isEmpty() ? "ok" : waits;
+                            case UNREAD -> "UNVERIFIED: its objects exist, but its layers and older WAL were not read";
                             case UNFINISHED -> assessment.note();
                             case DAMAGED -> "DAMAGED: " + assessment.note();
                             case INCOMPLETE -> "INCOMPLETE: " + assessment.note();

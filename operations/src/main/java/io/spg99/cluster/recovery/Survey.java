@@ -9,7 +9,6 @@ import io.spg99.storage.backup.CopyRecords.CompletePass;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
-import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.ArchiveEnd;
@@ -18,7 +17,6 @@ import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -106,14 +104,12 @@ record Survey(
                     behind ? Assessment.Verdict.INCOMPLETE : Assessment.Verdict.RECOVERABLE,
                     Optional.of(new Assessment.Reach(timeline, end, sealed.lastCommitAt())),
                     behind ? "the bucket lacks the WAL of its newest snapshot" : "");
-            List<Damage> damage = new ArrayList<>(
-                    check.verify(SYSTEM, List.of(new StoredTimeline(source.image(), timeline, Lsn.ZERO, Lsn.ZERO))));
-            damage.addAll(system.damageOfRecord(started));
+            StoredTimeline stored = new StoredTimeline(source.image(), timeline, Lsn.ZERO, Lsn.ZERO);
             return new Survey(
                     number,
                     successor,
                     source,
-                    catalog.with(damage),
+                    check.verify(catalog, List.of(stored)).with(system.damageOfRecord(started)),
                     databases,
                     timelines(system, latest, databases),
                     content.keys(),
@@ -127,6 +123,10 @@ record Survey(
     /** An operator who wants the former platform's last state deletes the sign that a recovery has started. */
     private static boolean hasGrown(ObjectStore bucket, TimelineBase timeline) throws IOException {
         return ArchiveEnd.of(bucket, timeline).end().isAfter(timeline.end());
+    }
+
+    Survey with(Assessment ofCatalog) {
+        return new Survey(number, successor, source, ofCatalog, databases, timelines, keys, unreadable);
     }
 
     /** Returns where the source's WAL is cut. */

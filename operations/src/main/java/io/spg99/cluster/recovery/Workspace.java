@@ -29,6 +29,7 @@ import java.time.Clock;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,6 +51,7 @@ final class Workspace implements AutoCloseable {
     private final BaseImages images;
     private final BaseFiles baseFiles;
     private final Thread hook;
+    private final Set<String> verifiedImages = ConcurrentHashMap.newKeySet();
 
     private Workspace(Path root, OsUser user, Site site, ObjectStore bucket) throws IOException {
         this.root = root;
@@ -129,11 +131,15 @@ final class Workspace implements AutoCloseable {
 
     /** Fetches and verifies an image once. One that is missing must not be made again, because it would differ. */
     void requireImage(String image) throws IOException {
+        if (verifiedImages.contains(image)) {
+            return;
+        }
         String key = "images/" + image + ".tar.zst";
         if (!bucket.exists(key) && !bucket.exists(key + ".copy")) {
             throw new FileNotFoundException("the base image is missing: object=" + key);
         }
         images.files(image);
+        verifiedImages.add(image);
     }
 
     /** Returns the names of this machine's PostgreSQL builds. */

@@ -6,7 +6,6 @@ import io.spg99.storage.object.StoredObject;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.TreeMap;
@@ -17,6 +16,7 @@ import java.util.function.Predicate;
 final class Comparison {
 
     private final Transfers transfers;
+    private final String prefix;
     private final NavigableMap<String, ListedObject> inTarget;
     private final NavigableMap<String, ListedObject> inSource;
     private final NavigableSet<String> present;
@@ -24,6 +24,7 @@ final class Comparison {
     /** Lists the source last, because its tails are replaced within seconds. */
     Comparison(Transfers transfers, String prefix) throws IOException {
         this.transfers = transfers;
+        this.prefix = prefix;
         this.inTarget = list(transfers.target(), prefix);
         this.inSource = list(transfers.source(), prefix);
         this.present = new TreeSet<>(inTarget.keySet());
@@ -33,6 +34,24 @@ final class Comparison {
         NavigableMap<String, ListedObject> objects = new TreeMap<>();
         store.describe(prefix).forEach(object -> objects.put(object.key(), object));
         return objects;
+    }
+
+    String prefix() {
+        return prefix;
+    }
+
+    Collection<ListedObject> inSource() {
+        return inSource.values();
+    }
+
+    /** Returns the target's objects at the time of the listing. */
+    Collection<ListedObject> inTarget() {
+        return inTarget.values();
+    }
+
+    boolean isShorterThanOriginal(ListedObject copy) {
+        ListedObject original = inSource.get(copy.key());
+        return original != null && copy.bytes() < original.bytes();
     }
 
     NavigableSet<String> sourceKeys() {
@@ -64,33 +83,5 @@ final class Comparison {
 
     void added(Collection<String> keys) {
         present.addAll(keys);
-    }
-
-    /**
-     * Copies again what a repair has replaced in the source, unless the copy of it is intact.
-     *
-     * @param noted the versions that the pass before has returned
-     * @return the versions of the objects that both stores have
-     */
-    Map<String, String> followReplacements(Map<String, String> noted) throws IOException {
-        Map<String, String> versions = new TreeMap<>();
-        for (ListedObject original : inSource.values()) {
-            String key = original.key();
-            String version = original.bytes() + "-" + original.modifiedAt();
-            ListedObject copy = inTarget.get(key);
-            if (copy != null) {
-                // A pass that was killed has noted nothing, and neither has a branch that copied its parent's layer.
-                boolean same = noted.containsKey(key)
-                        ? version.equals(noted.get(key))
-                        : original.modifiedAt().isBefore(copy.modifiedAt());
-                boolean current = (same && copy.bytes() == original.bytes())
-                        || KeptCopies.isKept(transfers, copy)
-                        || transfers.replace(new StoredObject(key, original.bytes()));
-                versions.put(key, current ? version : "unknown");
-            } else if (present.contains(key)) {
-                versions.put(key, version);
-            }
-        }
-        return versions;
     }
 }

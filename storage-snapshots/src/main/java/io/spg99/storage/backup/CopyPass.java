@@ -1,5 +1,6 @@
 package io.spg99.storage.backup;
 
+import io.spg99.storage.backup.CopyIndex.Entry;
 import io.spg99.storage.backup.CopyRecords.CompletePass;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
@@ -17,9 +18,10 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>It copies the system database. Where that WAL ends is the catalog's moment.
- *   <li>It copies the base images and all other timelines, which are therefore newer than the catalog.
+ *   <li>It copies the base images and all other timelines, which are therefore newer than the catalog. It verifies
+ *       what it copies, and reads a share of the earlier objects again ({@link Updates}).
  *   <li>It checks the copy as a recovery to that moment would see it, and begins again if something is missing.
  *   <li>It records the moment. Until then, a recovery reads the catalog up to the moment of the pass before.
  *   <li>It deletes what is due.
@@ -40,6 +43,9 @@ import org.slf4j.LoggerFactory;
 public final class CopyPass {
 
     private static final Logger LOG = LoggerFactory.getLogger(CopyPass.class);
+
+    /** By default, the passes read every object of the copy again within this time. */
+    public static final Duration VERIFY_WITHIN = Duration.ofDays(7);
 
     /** A database can be restored or deleted during a round, and only a newer catalog knows that. */
     private static final int ROUNDS = 3;
@@ -54,7 +60,7 @@ public final class CopyPass {
     /**
      * @param scratch an empty directory, which the caller deletes afterwards
      * @param delay how long the copy keeps what the source has deleted
-     * @param parallel the most timelines at once, and the most objects of each
+     * @param parallel the most timelines at once; the pass moves no more than 16 objects at once
      */
     public record Settings(Path scratch, Duration delay, int parallel, Clock clock) {}
 
@@ -66,12 +72,21 @@ public final class CopyPass {
         default void onTimeline() {}
 
         default void onObject(long bytes) {}
+
+        /** An object of the copy was read again. */
+        default void onReread(long bytes) {}
+
+        /** A damaged object of the copy was replaced by its original. */
+        default void onMended(String key) {}
     }
 
     /** The check of a recovery. It throws if the catalog cannot be recovered. */
     @FunctionalInterface
     public interface Check {
         Checked run(ObjectStore copy) throws IOException;
+
+        /** May do the part of {@link #run} that needs only the catalog, while the other timelines are being copied. */
+        default void prepare(ObjectStore copy) {}
     }
 
     /**
@@ -96,8 +111,10 @@ public final class CopyPass {
     private final Transfers transfers;
     private final SystemRecordsCopy system;
     private final DelayedDeletion deletion;
-    private final Set<TimelineId> due = ConcurrentHashMap.newKeySet();
     private final String turn;
+    private final CopyIndex index;
+    private Updates updates;
+    private boolean complete;
 
     /** @throws CopyRefusedException here and later, if the pass must not write to this target */
     public CopyPass(Source source, ObjectStore target, Settings settings, Progress progress) throws IOException {
@@ -107,8 +124,7 @@ public final class CopyPass {
         this.progress = progress;
         this.beganAt = settings.clock().instant();
         this.records = new CopyRecords(target);
-        this.transfers = new Transfers(
-                source.objects(), target, settings.scratch(), settings.parallel(), this::guard, progress::onObject);
+        this.transfers = Transfers.of(source.objects(), target, settings, this::guard, progress);
         this.system = new SystemRecordsCopy(transfers, source.platform());
         this.deletion = new DelayedDeletion(transfers, settings.delay(), settings.clock());
         if (new CopyRecords(source.objects()).lastPass(catalog()).isPresent()) {
@@ -117,13 +133,66 @@ public final class CopyPass {
         records.requireTargetFor(source.platform());
         system.requireOnlyTheSources();
         this.turn = records.takeTurn(source.platform());
+        this.index = CopyIndex.read(target);
+        this.updates = updates(VERIFY_WITHIN);
+    }
+
+    private Updates updates(Duration verifyWithin) {
+        return new Updates(transfers, index, new ReadingShare(verifyWithin, beganAt), settings.parallel());
+    }
+
+    /** Sets the time within which the passes read every object again, before {@link #run}. Zero reads all now. */
+    public CopyPass verifyingWithin(Duration period) {
+        updates = updates(period);
+        return this;
+    }
+
+    /** Returns true if the pass has recorded its catalog. Otherwise a recovery uses that of an earlier pass. */
+    public boolean isComplete() {
+        return complete;
+    }
+
+    /** Returns a line for each object of a timeline that is damaged and could not be mended, or was not copied. */
+    public List<String> faultsOf(TimelineId timeline) {
+        return updates.faultsOf(timeline.value());
+    }
+
+    /** Like {@link #faultsOf}, for a base image. */
+    public List<String> faultsOfImage(String image) {
+        return updates.faultsOf(Updates.IMAGES).stream()
+                .filter(line -> line.startsWith("images/" + image + "."))
+                .toList();
+    }
+
+    /**
+     * Returns the result of a database's check. It repeats the check only if the facts or the copies of the timelines
+     * have changed since a pass got a result.
+     *
+     * @param facts all that the check takes from the catalog
+     * @param check returns one word, or empty for a result that must not be reused
+     */
+    public Optional<String> checkOnce(String facts, List<TimelineId> timelines, Parallel.Task<Optional<String>> check)
+            throws IOException {
+        String digest = CopyIndex.digest(Stream.concat(
+                Stream.of(facts, index.entry(Updates.IMAGES).map(Entry::copy).orElse("")),
+                timelines.stream()
+                        .map(timeline -> index.entry(timeline.value())
+                                .map(Entry::version)
+                                .orElse(""))));
+        Optional<String> result = index.recall(digest);
+        if (result.isEmpty()) {
+            result = check.call();
+            result.ifPresent(word -> index.remember(digest, word));
+        }
+        return result;
     }
 
     public Instant beganAt() {
         return beganAt;
     }
 
-    private TimelineId catalog() {
+    /** Returns the timeline of the system database. */
+    public TimelineId catalog() {
         return source.catalog().timeline();
     }
 
@@ -141,12 +210,14 @@ public final class CopyPass {
         for (int round = 1; ; round++) {
             boolean last = round == ROUNDS;
             CompletePass pass = new CompletePass(copyCatalog(), beganAt);
-            copyImages();
-            copyTimelines(round);
-            // Branches may come and go faster than any round. The last one excuses them, as a check of the source does.
-            List<TimelineId> deleted = last ? new Pins(source.objects()).timelines(Pins.DELETED) : List.of();
+            updates.updateImages();
             ObjectStore trial = new OverlayStore(target, new LocalObjectStore(transfers.newFile()));
-            complete(trial, pass, deleted);
+            complete(trial, pass);
+            copyTimelines(round, () -> check.prepare(trial));
+            // A database may be deleted during every round. So the last round accepts that the copy lacks the
+            // timelines which the source has deleted by now, as a check of the source does.
+            List<TimelineId> deleted = last ? new Pins(source.objects()).timelines(Pins.DELETED) : List.of();
+            markDeleted(trial, deleted);
             Checked checked;
             try {
                 checked = check.run(trial);
@@ -161,6 +232,7 @@ public final class CopyPass {
                 finish(pass, deleted, checked);
             }
             if (checked.passed() || last) {
+                transfers.write(CopyIndex.KEY, index.encode());
                 return checked;
             }
         }
@@ -175,53 +247,33 @@ public final class CopyPass {
                             + " has lost objects: keep this copy, and run 'spg99 recover --check' on the source")
                     .formatted(wanted, copied));
         }
-        copy(catalog(), false);
+        updates.updateCatalog(catalog());
         Lsn end = ArchiveEnd.of(target, source.catalog()).end();
         if (end.isBefore(wanted)) {
-            throw new IOException("the catalog cannot be copied, because the source lacks one of its objects");
+            throw new IOException("the catalog cannot be copied: "
+                    + faultsOf(catalog()).stream().findFirst().orElse("the source lacks one of its objects"));
         }
         return end;
     }
 
-    private void copyImages() throws IOException {
-        CopyNotes before = CopyNotes.read(target, "images");
-        Comparison images = new Comparison(transfers, "images/");
-        images.copy(key -> true);
-        transfers.save("images", before, new CopyNotes(images.followReplacements(before.versions()), before.gone()));
-    }
-
-    private void copyTimelines(int round) throws IOException {
-        List<String> inSource = source.objects().listDirectories("timelines/");
-        Set<TimelineId> deleted = Set.copyOf(new Pins(source.objects()).timelines(Pins.DELETED));
-        List<TimelineId> timelines = Stream.of(
-                        inSource.stream(),
-                        target.listDirectories("timelines/").stream(),
-                        new Pins(target).timelines(CopyNotes.PREFIX).stream().map(TimelineId::value))
-                .flatMap(names -> names)
-                .filter(name -> name.matches("[0-9a-f]{32}"))
-                .distinct()
-                .map(TimelineId::new)
-                .filter(timeline -> !timeline.equals(catalog()))
-                .toList();
-        for (TimelineId timeline : new Pins(target).timelines(Pins.DELETED)) {
-            // An operator has brought it back, for example from the versions of the bucket.
-            if (!deleted.contains(timeline) && Collections.binarySearch(inSource, timeline.value()) >= 0) {
-                guard();
-                target.delete(Pins.DELETED + timeline);
-            }
+    /** @param beside runs at the same time */
+    private void copyTimelines(int round, Runnable beside) throws IOException {
+        ListedTimelines timelines = ListedTimelines.list(source.objects(), target, catalog());
+        // An operator has brought these back, for example from the versions of the bucket.
+        for (TimelineId timeline : timelines.revived()) {
+            guard();
+            target.delete(Pins.DELETED + timeline);
         }
-        progress.onRound(round, timelines.size());
-        Parallel.map(timelines, settings.parallel(), timeline -> {
-            copy(timeline, deleted.contains(timeline));
-            progress.onTimeline();
-            return timeline;
-        });
-    }
-
-    private void copy(TimelineId timeline, boolean deleted) throws IOException {
-        if (deletion.isDue(new TimelineCopy(transfers, timeline).run(deleted, beganAt))) {
-            due.add(timeline);
-        }
+        progress.onRound(round, timelines.all().size());
+        Parallel.both(
+                () -> {
+                    updates.updateAll(timelines);
+                    return true;
+                },
+                () -> {
+                    beside.run();
+                    return true;
+                });
     }
 
     /** One damaged database must not keep the catalog old for all others, unless the old catalog still recovers it. */
@@ -231,11 +283,14 @@ public final class CopyPass {
                 && !Collections.disjoint(checked.lost(), check.run(target).recoverable());
     }
 
-    private void complete(ObjectStore into, CompletePass pass, List<TimelineId> deleted) throws IOException {
+    private void markDeleted(ObjectStore into, List<TimelineId> deleted) throws IOException {
         byte[] now = settings.clock().instant().toString().getBytes(StandardCharsets.US_ASCII);
         for (TimelineId timeline : deleted) {
             into.putIfAbsent(Pins.DELETED + timeline, now);
         }
+    }
+
+    private void complete(ObjectStore into, CompletePass pass) throws IOException {
         new CopyRecords(into).complete(catalog(), pass);
         system.complete(into);
     }
@@ -245,18 +300,28 @@ public final class CopyPass {
         system.requireOnlyTheSources();
         Set<String> copied = Set.copyOf(target.listDirectories("timelines/"));
         // The marker of any other timeline would make a recovery delete what the copy has of it.
-        complete(
+        markDeleted(
                 target,
-                pass,
                 deleted.stream()
                         .filter(timeline -> !copied.contains(timeline.value()))
                         .toList());
-        for (TimelineId timeline : due) {
+        complete(target, pass);
+        complete = true;
+        for (TimelineId timeline : dueForDeletion()) {
             boolean unused = checked.passed()
                     && !timeline.equals(catalog())
                     && !checked.inUse().contains(timeline);
             deletion.apply(timeline, unused);
+            updates.onDeleted(timeline);
         }
         deletion.sweep();
+    }
+
+    private List<TimelineId> dueForDeletion() {
+        return index.entries.entrySet().stream()
+                .filter(entry -> deletion.isDue(entry.getValue().goneAt()))
+                .map(entry -> new TimelineId(entry.getKey()))
+                .sorted(Comparator.comparing(TimelineId::value))
+                .toList();
     }
 }

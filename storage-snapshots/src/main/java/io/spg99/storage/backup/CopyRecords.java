@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The objects that only a copy has, apart from its {@link CopyNotes}. All are empty, and all methods block.
+ * The objects that only a copy has, apart from its {@link CopyNotes} and its {@link CopyIndex}. All are empty, and all methods block.
  *
  * <pre>
  * backup/platform/&lt;id&gt;                        this store is a copy of that platform

@@ -31,8 +31,9 @@ final class DelayedDeletion {
         this.collector = new Collector(target, delay, clock, () -> true, transfers.parallel());
     }
 
-    boolean isDue(CopyNotes notes) {
-        return !notes.goneBy(dueUpTo).isEmpty();
+    /** @param goneAt when the source gave something up */
+    boolean isDue(Instant goneAt) {
+        return !goneAt.isAfter(dueUpTo);
     }
 
     /** @param unused the catalog in the copy proves that no database uses the timeline */
@@ -60,7 +61,7 @@ final class DelayedDeletion {
         collector.collectUnneeded(timeline);
         Map<String, Instant> left = new TreeMap<>(notes.gone());
         due.forEach(left::remove);
-        transfers.save(timeline.value(), notes, new CopyNotes(notes.versions(), left));
+        transfers.save(timeline.value(), notes, new CopyNotes(notes.verifiedUpTo(), notes.damaged(), left));
     }
 
     /** Completes the deletions that a killed pass has begun, and removes their markers. */

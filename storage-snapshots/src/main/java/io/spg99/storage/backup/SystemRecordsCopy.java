@@ -43,9 +43,9 @@ final class SystemRecordsCopy {
     /** One of a record and its twin may be damaged, on either side. */
     private boolean isSame(String key) throws IOException {
         for (String ours : List.of(key, key + TWIN)) {
-            byte[] copy = KeptCopies.bytes(transfers.target(), ours);
+            byte[] copy = Transfers.bytes(transfers.target(), ours);
             for (String theirs : List.of(key, key + TWIN)) {
-                if (copy.length > 0 && Arrays.equals(copy, KeptCopies.bytes(transfers.source(), theirs))) {
+                if (copy.length > 0 && Arrays.equals(copy, Transfers.bytes(transfers.source(), theirs))) {
                     return true;
                 }
             }
@@ -78,7 +78,7 @@ final class SystemRecordsCopy {
                 .filter(wanted)
                 .sorted(Comparator.reverseOrder())
                 .toList()) {
-            byte[] content = KeptCopies.bytes(transfers.source(), key);
+            byte[] content = Transfers.bytes(transfers.source(), key);
             if (!into.exists(key) && (content.length > 0 || !isBegin(key))) {
                 into.putIfAbsent(key, content);
             } else if (isRepaired(into, key, content)) {
@@ -92,7 +92,7 @@ final class SystemRecordsCopy {
     private boolean isRepaired(ObjectStore into, String key, byte[] content) throws IOException {
         String twin = key.endsWith(TWIN) ? key.substring(0, key.length() - TWIN.length()) : key + TWIN;
         return content.length > 0
-                && !Arrays.equals(content, KeptCopies.bytes(into, key))
-                && Arrays.equals(content, KeptCopies.bytes(transfers.source(), twin));
+                && !Arrays.equals(content, Transfers.bytes(into, key))
+                && Arrays.equals(content, Transfers.bytes(transfers.source(), twin));
     }
 }

@@ -24,20 +24,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the copy of one timeline up to date, and deletes nothing. A manifest is copied after all that it needs, so the
- * copy keeps rule H1 at every instant. All methods block.
+ * Copies the objects of one timeline that the target lacks, and deletes nothing. A manifest is copied after all that it
+ * needs, so the copy keeps rule H1 at every instant. All methods block.
  */
 final class TimelineCopy {
 
     private static final Logger LOG = LoggerFactory.getLogger(TimelineCopy.class);
 
-    /** Each choice keeps what the earlier ones have copied, so it is over sooner. */
-    private static final int MOST_CHOICES = 10;
+    /** How often a timeline is listed if it changes meanwhile. Each attempt has less to copy than the one before. */
+    private static final int MOST_ATTEMPTS = 10;
 
     /** What a recovery does not use. The copy keeps pins of its own, because it has other manifests than the source. */
     private static final Set<String> NOT_COPIED = Set.of("estate", "hot", "start", "held", "readers", "pins");
 
-    /** What has its own place in the order. */
+    /** The kinds of which only the key matters. */
+    private static final Set<String> MARKERS = Set.of("wal-begin", "trimmed", "anchors");
+
+    /** A manifest can take many megabytes of memory, and many timelines are copied at once. */
+    private static final int MANIFESTS_AT_ONCE = 4;
+
+    /** The kinds that {@link #copyOnce} copies at a certain step. */
     private static final Set<String> ORDERED =
             Set.of("wal", "tail", "wal-begin", "layers", "origin", "snapshots", "snapshot-copies", "trimmed");
 
@@ -47,7 +53,13 @@ final class TimelineCopy {
     private final SnapshotStore snapshots;
 
     /** @param snapshots those of the source's manifests that the copy has too, the oldest first */
-    private record Choice(Comparison objects, List<Head> snapshots, boolean complete) {}
+    private record Attempt(Comparison objects, List<Head> snapshots, boolean complete) {}
+
+    /**
+     * @param gone for {@link CopyNotes#gone}
+     * @param complete the target has the source's newest snapshot and its WAL
+     */
+    record Result(Map<String, Instant> gone, boolean complete) {}
 
     TimelineCopy(Transfers transfers, TimelineId timeline) {
         this.transfers = transfers;
@@ -64,30 +76,41 @@ final class TimelineCopy {
         return prefix(timeline) + "trimmed";
     }
 
+    /** Returns false for the objects of a timeline that a recovery does not use. */
+    static boolean isCopied(String key) {
+        return !NOT_COPIED.contains(kind(key));
+    }
+
+    static boolean isMarker(String key) {
+        return MARKERS.contains(kind(key));
+    }
+
+    /** Returns the word after a timeline's prefix, or nothing for any other key. */
+    private static String kind(String key) {
+        String[] words = key.split("/", 4);
+        return words.length > 2 ? words[2] : "";
+    }
+
     /** @param deleted the source has marked the timeline as deleted */
-    CopyNotes run(boolean deleted, Instant now) throws IOException {
-        CopyNotes before = CopyNotes.read(transfers.target(), timeline.value());
-        Choice choice = deleted ? new Choice(new Comparison(transfers, prefix), List.of(), true) : copy();
-        Comparison objects = choice.objects();
+    Result run(boolean deleted, CopyNotes before, Instant now) throws IOException {
+        Attempt attempt = deleted ? new Attempt(new Comparison(transfers, prefix), List.of(), true) : copy();
         Map<String, Instant> gone = new TreeMap<>();
-        for (String key : givenUp(deleted, choice, before)) {
+        for (String key : givenUp(deleted, attempt, before)) {
             gone.put(key, before.gone().getOrDefault(key, now));
         }
-        CopyNotes after = new CopyNotes(objects.followReplacements(before.versions()), gone);
-        transfers.save(timeline.value(), before, after);
-        return after;
+        return new Result(gone, attempt.complete());
     }
 
     /** A manifest counts only if the copy has a later one of the source. Otherwise the source may have lost it. */
-    private List<String> givenUp(boolean deleted, Choice choice, CopyNotes before) {
-        Comparison objects = choice.objects();
+    private List<String> givenUp(boolean deleted, Attempt attempt, CopyNotes before) {
+        Comparison objects = attempt.objects();
         if (deleted || objects.sourceKeys().isEmpty()) {
             return objects.targetKeys().isEmpty() ? List.of() : List.of(prefix);
         }
-        if (choice.snapshots().isEmpty()) {
+        if (attempt.snapshots().isEmpty()) {
             return List.of();
         }
-        String newest = snapshots.manifests() + choice.snapshots().getLast().name();
+        String newest = snapshots.manifests() + attempt.snapshots().getLast().name();
         // What a killed pass has begun to delete stays noted, so that the next one completes it.
         List<String> keys = new ArrayList<>(before.gone().keySet());
         keys.addAll(objects.targetKeys());
@@ -102,35 +125,36 @@ final class TimelineCopy {
         return keys;
     }
 
-    private Choice copy() throws IOException {
-        Choice choice = copyOnce();
-        for (int number = 2; number <= MOST_CHOICES && !choice.complete(); number++) {
-            Set<String> listed = choice.objects().sourceKeys();
-            choice = copyOnce();
-            if (choice.objects().sourceKeys().equals(listed)) {
+    private Attempt copy() throws IOException {
+        Attempt attempt = copyOnce();
+        for (int number = 2; number <= MOST_ATTEMPTS && !attempt.complete(); number++) {
+            Set<String> listed = attempt.objects().sourceKeys();
+            attempt = copyOnce();
+            if (attempt.objects().sourceKeys().equals(listed)) {
                 break;
             }
         }
-        if (!choice.complete()) {
+        if (!attempt.complete() && transfers.refused().isEmpty()) {
             LOG.warn("the source lacks an object of its newest snapshot or of its WAL: timeline={}", timeline);
         }
-        return choice;
+        return attempt;
     }
 
-    private Choice copyOnce() throws IOException {
+    private Attempt copyOnce() throws IOException {
         // The WAL is listed after the manifests, because it is archived before them.
-        List<Head> listed =
-                new ManifestHeads(transfers.parallel()).list(snapshots).readable();
+        List<Head> listed = new ManifestHeads(Math.min(transfers.parallel(), MANIFESTS_AT_ONCE))
+                .list(snapshots)
+                .readable();
         List<String> tails = transfers.source().list(prefix + "tail/");
         Comparison objects = new Comparison(transfers, prefix);
         WalCopy wal = new WalCopy(transfers, timeline, objects);
         if (!wal.begin(tails)) {
-            return new Choice(objects, List.of(), false);
+            return new Attempt(objects, List.of(), false);
         }
         // Without its link, a sealed timeline would seem to begin on the base image.
         new Comparison(transfers, Pins.links(timeline)).copy(key -> true);
         wal.copySegments(listed);
-        objects.copy(key -> !NOT_COPIED.contains(kind(key)) && !ORDERED.contains(kind(key)));
+        objects.copy(key -> isCopied(key) && !ORDERED.contains(kind(key)));
         List<Head> withLayers = copyLayers(objects, listed);
         wal.storeTails();
         List<Head> complete = publish(objects, wal, withLayers);
@@ -141,12 +165,7 @@ final class TimelineCopy {
             wal.copyBegin(complete.getFirst().walStart());
             objects.copy(trimmed(timeline)::equals);
         }
-        return new Choice(objects, complete, listed.isEmpty() || complete.contains(listed.getLast()));
-    }
-
-    private String kind(String key) {
-        int slash = key.indexOf('/', prefix.length());
-        return key.substring(prefix.length(), slash < 0 ? key.length() : slash);
+        return new Attempt(objects, complete, listed.isEmpty() || complete.contains(listed.getLast()));
     }
 
     /** Begins with the newest manifest's, whoever owns them, and returns the manifests that have all theirs. */
@@ -175,11 +194,42 @@ final class TimelineCopy {
         List<String> copied = transfers.copy(missing);
         present.addAll(copied);
         objects.added(copied.stream().filter(snapshots::owns).toList());
-        List<Head> complete = manifests.stream()
-                .filter(head -> head.objects().stream().allMatch(object -> present.contains(object.key())))
-                .toList();
+        if (!manifests.isEmpty() && withAllLayers(manifests, present).isEmpty()) {
+            present.addAll(copyDamagedLayers(objects, manifests.getLast()));
+        }
+        List<Head> complete = withAllLayers(manifests, present);
         pin(complete);
         return complete;
+    }
+
+    private static List<Head> withAllLayers(List<Head> manifests, Set<String> present) {
+        return manifests.stream()
+                .filter(head -> head.objects().stream().allMatch(object -> present.contains(object.key())))
+                .toList();
+    }
+
+    /**
+     * A recovery usually does without a damaged layer, by replaying the WAL from an earlier start. If the target has no
+     * such start, the layer is copied all the same, so that the database's other tables can be recovered.
+     */
+    private List<String> copyDamagedLayers(Comparison objects, Head newest) throws IOException {
+        List<String> damaged = newest.objects().stream()
+                .map(StoredObject::key)
+                .filter(key -> snapshots.owns(key) && transfers.refused().contains(key))
+                .toList();
+        if (damaged.isEmpty()
+                || objects.targetKeys().stream().anyMatch(key -> key.startsWith(snapshots.manifests()))
+                || new Pins(transfers.source()).beginsOnImage(timeline)) {
+            return List.of();
+        }
+        List<String> copied = new ArrayList<>();
+        for (String key : damaged) {
+            if (transfers.copyDamaged(key)) {
+                copied.add(key);
+            }
+        }
+        objects.added(copied);
+        return copied;
     }
 
     /** Each timeline between this one and the owner of a layer pins that layer on its parent. */
@@ -195,7 +245,7 @@ final class TimelineCopy {
             Optional<TimelineId> parent = parentOf(child);
             if (parent.isPresent()) {
                 // Two branches may widen the pin of their common parent.
-                synchronized (transfers) {
+                synchronized (transfers.target()) {
                     if (!pins.keeps(child, parent.get(), shared)) {
                         transfers.guard().check();
                         pins.widen(child, parent.get(), shared);

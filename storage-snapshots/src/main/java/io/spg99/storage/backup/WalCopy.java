@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,7 +24,7 @@ final class WalCopy {
 
     private static final Pattern HISTORY = Pattern.compile("/wal/([0-9A-F]{8})\\.history$");
     private static final Pattern SEGMENT = Pattern.compile("/wal/(([0-9A-F]{8})[0-9A-F]{16})(?:\\.zst)?$");
-    private static final Pattern TAIL = Pattern.compile("/tail/([0-9A-F]{16})-[0-9A-F]{16}-([0-9A-F]{8})$");
+    private static final Pattern TAIL = Pattern.compile("/tail/([0-9A-F]{16})-([0-9A-F]{16})-([0-9A-F]{8})$");
     private static final Pattern BEGIN = Pattern.compile("/wal-begin/([0-9A-F]{16})$");
 
     private final Transfers transfers;
@@ -42,6 +43,19 @@ final class WalCopy {
         return matcher.find() ? Optional.of(matcher.group(group)) : Optional.empty();
     }
 
+    /** Returns true for a tail or a history file that the source no longer has, if the source has a later one. */
+    static boolean isSuperseded(String key, Set<String> inSource) {
+        return !inSource.contains(key) && (hasLater(TAIL, 2, key, inSource) || hasLater(HISTORY, 1, key, inSource));
+    }
+
+    private static boolean hasLater(Pattern form, int group, String key, Set<String> others) {
+        return part(form, group, key)
+                .filter(own -> others.stream()
+                        .flatMap(other -> part(form, group, other).stream())
+                        .anyMatch(other -> other.compareTo(own) >= 0))
+                .isPresent();
+    }
+
     /**
      * Downloads the tails, which the source replaces within seconds, and copies the history file. WAL of a generation
      * that the history file lacks would make the whole archive unreadable.
@@ -54,14 +68,14 @@ final class WalCopy {
                 .filter(TAIL.asPredicate())
                 .allMatch(key -> objects.sourceKeys().contains(key));
         for (StoredObject tail : complete ? objects.missing(TAIL.asPredicate()) : List.<StoredObject>of()) {
-            Optional<Download> download = transfers.download(tail);
+            Optional<Download> download = transfers.download(tail.key());
             download.ifPresent(tails::add);
-            complete &= download.isPresent();
+            complete &= download.isPresent() || transfers.refused().contains(tail.key());
         }
         objects.copy(HISTORY.asPredicate());
         int described = newest(objects.targetKeys().stream().flatMap(key -> part(HISTORY, 1, key).stream()));
         int written = newest(objects.sourceKeys().stream()
-                .flatMap(key -> part(SEGMENT, 2, key).or(() -> part(TAIL, 2, key)).stream()));
+                .flatMap(key -> part(SEGMENT, 2, key).or(() -> part(TAIL, 3, key)).stream()));
         if (complete && described >= written) {
             return true;
         }

@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.wal.TimelineId;
 import java.io.EOFException;
@@ -40,11 +41,17 @@ public final class StoredLayer {
 
     /** Reads a whole object without a manifest. Returns false if it is damaged, or is no layer. */
     public static boolean isIntact(ObjectStore objects, String key, long bytes) throws IOException {
+        return isIntact(ObjectBytes.of(objects), key, bytes);
+    }
+
+    /** The same for a copy of the object in any place. */
+    public static boolean isIntact(ObjectBytes place, String key, long bytes) throws IOException {
         if (bytes < LayerFormat.HEADER + LayerFormat.FOOTER) {
             return false;
         }
-        ByteBuffer footer = ByteBuffer.wrap(objects.read(key, bytes - LayerFormat.FOOTER, LayerFormat.FOOTER))
-                .order(ByteOrder.LITTLE_ENDIAN);
+        byte[] end = place.read(new ObjectRange(key, bytes - LayerFormat.FOOTER, LayerFormat.FOOTER));
+        ByteBuffer footer =
+                ByteBuffer.wrap(Arrays.copyOf(end, LayerFormat.FOOTER)).order(ByteOrder.LITTLE_ENDIAN);
         int blocks = footer.getInt();
         if (footer.getInt(LayerFormat.FOOTER - Integer.BYTES) != LayerFormat.MAGIC
                 || blocks <= 0
@@ -53,8 +60,8 @@ public final class StoredLayer {
             return false;
         }
         TimelineId owner = new TimelineId(key.split("/", -1)[1]);
-        return new StoredLayer(objects, new LayerIndex.Source(key, owner, blocks, bytes))
-                .check(true)
+        return new LayerCopy(new LayerIndex.Source(key, owner, blocks, bytes), place)
+                .problem()
                 .isEmpty();
     }
 

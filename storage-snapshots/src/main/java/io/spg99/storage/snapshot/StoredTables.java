@@ -58,6 +58,16 @@ public final class StoredTables {
         return key;
     }
 
+    /** Returns true if an object begins as one of run tables does, and so is no layer. */
+    public static boolean hasHeader(ObjectBytes place, String key) throws IOException {
+        return Arrays.equals(HEADER, place.read(new ObjectRange(key, 0, HEADER.length)));
+    }
+
+    /** Returns true if the content has the object's length, and all tables that the manifest uses. */
+    public boolean areIn(byte[] content) {
+        return content.length == bytes && files.stream().allMatch(file -> hasTable(content, file));
+    }
+
     /** @param which the key of the object, or of its copy */
     public Optional<Fault> check(String which) throws IOException {
         byte[] content = read(ObjectBytes.of(store.objects()), which);

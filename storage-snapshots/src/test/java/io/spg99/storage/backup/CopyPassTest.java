@@ -244,7 +244,7 @@ class CopyPassTest {
         assertEquals(
                 List.of(),
                 copy.list("").stream()
-                        .filter(key -> !key.contains(PLATFORM.value()) && !key.matches(".*(images|passes).*"))
+                        .filter(key -> !key.contains(PLATFORM.value()) && !key.matches(".*(images|passes|index).*"))
                         .toList());
     }
 
@@ -412,7 +412,7 @@ class CopyPassTest {
 
         passAndCheck(copy);
 
-        written.removeIf(key -> key.startsWith("backup/passes/"));
+        written.removeIf(key -> key.startsWith("backup/passes/") || key.equals(CopyIndex.KEY));
         assertEquals(recovery + "begin", written.getFirst());
         assertEquals(recovery + "created", written.getLast());
         assertTrue(new CopyRecords(copy).isCopiedRecovery(1));
@@ -421,7 +421,7 @@ class CopyPassTest {
     @Test
     void givenGoldenRecords_whenRead_thenTheyMeanWhatTheyMeant() throws IOException {
         Instant time = Instant.parse("2030-01-01T00:00:00Z");
-        CopyNotes notes = new CopyNotes(Map.of("a/b", "7-" + time), Map.of("a/c", time));
+        CopyNotes notes = new CopyNotes(Instant.EPOCH, Set.of(), Map.of("a/c", time));
         copy.putIfAbsent("backup/catalog/" + PLATFORM + "/0000000000400010-01B8DAC5B400", new byte[0]);
 
         assertEquals(notes, CopyNotes.decode(notes.encode()));

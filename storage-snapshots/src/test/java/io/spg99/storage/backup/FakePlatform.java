@@ -11,10 +11,15 @@ import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SampleObjects;
+import io.spg99.storage.snapshot.SealedLogins;
+import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -34,6 +39,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Writes a bucket with the platform's own classes, and remembers what its catalog has said at each LSN. */
 final class FakePlatform {
@@ -108,19 +114,38 @@ final class FakePlatform {
 
     /** Writes a segment of WAL, a snapshot that shares no layer with the one before, and a little more WAL. */
     void write(String name) throws IOException {
+        write(name, List.of());
+    }
+
+    /** Like {@link #write}, and it adds the kinds of objects that only a pass's verification looks into. */
+    void writeEveryKind(String name) throws IOException {
+        TimelineId timeline = database(name).base().timeline();
+        write(name, List.of(SampleObjects.putTables(bucket, timeline, layerName('F'))));
+        new CommitSummaries(bucket, timeline).put(snapshots(name).names().getLast(), CommitSummary.NONE, List.of());
+        SealedLogins.put(bucket, timeline, List.of());
+        byte[] image = CopyNotes.encodeLines("the files of an empty database", Stream.empty());
+        bucket.putIfAbsent("images/image.tar.zst", image);
+        bucket.putIfAbsent("images/image.tar.zst.copy", image);
+    }
+
+    private String layerName(char last) {
+        return "%012X-%015X%c".formatted(now.toEpochMilli(), ++names, last);
+    }
+
+    private void write(String name, List<SnapshotFile> files) throws IOException {
         Database database = database(name);
         Lsn end = database.end().plus(SEGMENT);
         archive(database.base(), end);
         pass(Duration.ofSeconds(1));
-        Layer layer = new Layer("%012X-%016X".formatted(now.toEpochMilli(), ++names), 1, 100);
-        bucket.putIfAbsent(snapshots(name).layers() + layer.name(), new byte[100]);
-        snapshots(name).publish(manifest(database.base(), 2, end, List.of(layer)));
+        Layer layer = SampleObjects.putLayer(bucket, database.base().timeline(), layerName('0'));
+        snapshots(name).publish(manifest(database.base(), 2, end, List.of(layer), files));
         archive(database.base(), end.plus(100));
         databases.put(name, new Database(database.base(), end.plus(100)));
         commitCatalog();
     }
 
-    private Manifest manifest(TimelineBase base, int generation, Lsn end, List<Layer> layers) {
+    private Manifest manifest(
+            TimelineBase base, int generation, Lsn end, List<Layer> layers, List<SnapshotFile> files) {
         return new Manifest(
                 base.timeline(),
                 1,
@@ -132,7 +157,7 @@ final class FakePlatform {
                 now.toEpochMilli(),
                 layers,
                 List.of(),
-                List.of());
+                files);
     }
 
     /** Also stands for a restore, if the name exists. */
@@ -142,7 +167,7 @@ final class FakePlatform {
         Pins pins = new Pins(bucket);
         pins.pin(base.timeline(), source, names);
         Manifest first =
-                manifest(base, 1, base.end(), source.sharedWith(base.timeline()).layers());
+                manifest(base, 1, base.end(), source.sharedWith(base.timeline()).layers(), List.of());
         Sealed sealed = new Sealed("image", base, Lsn.ZERO, Optional.empty(), List.of(), 0);
         new Origin(sealed, source.timeline(), new TimelineOwner(name, "tenant", name), now, first).putOrRead(bucket);
         new SnapshotStore(bucket, base.timeline()).publishFirst(first);
@@ -207,6 +232,15 @@ final class FakePlatform {
             }
         }
         return new Checked(problems, lost, recoverable, inUse);
+    }
+
+    /** Like {@link #check(ObjectStore)}, and it names each database with the faults that the pass has found. */
+    Checked check(ObjectStore copy, CopyPass pass) throws IOException {
+        Checked checked = check(copy);
+        List<String> problems = new ArrayList<>(checked.problems());
+        databases.forEach((name, database) ->
+                pass.faultsOf(database.base().timeline()).forEach(fault -> problems.add(name + ": " + fault)));
+        return new Checked(problems, checked.lost(), checked.recoverable(), checked.inUse());
     }
 
     /** Throws unless each manifest in the copy has its layers and its own WAL. */

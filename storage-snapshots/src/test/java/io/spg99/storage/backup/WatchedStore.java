@@ -60,6 +60,12 @@ final class WatchedStore extends ForwardingObjectStore {
         times.put(key, Instant.ofEpochSecond(TIME.incrementAndGet()));
     }
 
+    /** Changes an object, but not its time. */
+    void rot(String key, byte[] content) {
+        objects.delete(key);
+        objects.putIfAbsent(key, content);
+    }
+
     @Override
     public boolean putIfAbsent(String key, Path content) throws IOException {
         return putIfAbsent(key, Files.readAllBytes(content));

@@ -20,11 +20,17 @@ final class StartFilesCheck {
     static void image(Pass pass, String image) throws IOException {
         String original = "images/" + image + ".tar.zst";
         String copy = original + ".copy";
+        if (pass.readsAll()) {
+            pass.count(copy);
+        }
         if (!pass.isUnread(original)) {
             return;
         }
         Optional<String> ofOriginal = checkImage(pass, original);
         Optional<String> ofCopy = checkImage(pass, copy);
+        if (ofOriginal.isEmpty() && ofCopy.isEmpty()) {
+            pass.markIntact(original);
+        }
         ofOriginal.ifPresent(problem -> reportImage(pass, original, problem, copy, ofCopy.isEmpty()));
         ofCopy.ifPresent(problem -> reportImage(pass, copy, problem, original, ofOriginal.isEmpty()));
     }

@@ -25,7 +25,7 @@ public final class Verifier {
     private final List<StoredTimeline> timelines;
     private final boolean readsAll;
     private final Duration settling;
-    private final Set<String> intact = ConcurrentHashMap.newKeySet();
+    private Set<String> intact = ConcurrentHashMap.newKeySet();
     private boolean allowsGaps;
     private int objects;
     private List<Finding.Remedy> improvements = List.of();
@@ -55,6 +55,16 @@ public final class Verifier {
      */
     public Verifier allowingGaps(boolean allowed) {
         allowsGaps = allowed;
+        return this;
+    }
+
+    /**
+     * Does not read again the large objects that the verifiers of other databases have read.
+     *
+     * @param read thread-safe, and shared only by verifiers that read all
+     */
+    public Verifier sharing(Set<String> read) {
+        intact = read;
         return this;
     }
 

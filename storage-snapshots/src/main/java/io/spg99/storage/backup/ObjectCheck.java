@@ -1,0 +1,150 @@
+package io.spg99.storage.backup;
+
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.snapshot.CheckedZstd;
+import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.ObjectBytes;
+import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.StoredLayer;
+import io.spg99.storage.snapshot.StoredTables;
+import io.spg99.storage.snapshot.TableObject;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Verifies the content of an object, which is in a local file. All methods block. */
+final class ObjectCheck {
+
+    private static final Map<Pattern, ObjectFormats.Format> FORMATS = Map.of(
+            Pattern.compile("/(snapshots|snapshot-copies)/"), ObjectFormats.MANIFEST,
+            Pattern.compile("/origin$"), ObjectFormats.ORIGIN,
+            Pattern.compile("/logins$"), ObjectFormats.LOGINS,
+            Pattern.compile("/commits/summaries/"), ObjectFormats.SUMMARY,
+            Pattern.compile("/commits/notable/"), ObjectFormats.NOTABLE);
+
+    private static final Pattern COMPRESSED = Pattern.compile("/tail/|\\.zst(\\.copy)?$");
+    private static final Pattern RAW_SEGMENT = Pattern.compile("/wal/[0-9A-F]{24}$");
+    private static final Pattern HISTORY_LINE = Pattern.compile("\\d+\t[0-9A-F]+/[0-9A-F]+\tnew generation");
+
+    private static final int CHUNK = 1 << 16;
+
+    private ObjectCheck() {}
+
+    /** Returns true for the objects that a recovery needs, but of which {@link #isIntact} can test only the form. */
+    static boolean lacksChecksum(String key) {
+        return key.endsWith(".history") || RAW_SEGMENT.matcher(key).find();
+    }
+
+    /** Returns the key of the object that has the same content, for the kinds that the platform stores twice. */
+    static Optional<String> twinOf(String key) {
+        if (key.contains("/snapshots/")) {
+            return Optional.of(key.replace("/snapshots/", "/snapshot-copies/"));
+        }
+        if (key.contains("/snapshot-copies/")) {
+            return Optional.of(key.replace("/snapshot-copies/", "/snapshots/"));
+        }
+        String original = TableObject.originalKey(key);
+        return key.contains("/layers/") || original.endsWith(".tar.zst")
+                ? Optional.of(key.equals(original) ? TableObject.copyKey(key) : original)
+                : Optional.empty();
+    }
+
+    /** @param store the one that the file was read from; only run tables need other objects of it */
+    static boolean isIntact(ObjectStore store, String key, Path file) throws IOException {
+        if (key.contains("/layers/")) {
+            try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
+                ObjectBytes bytes = range -> {
+                    byte[] part = new byte[Math.clamp(content.length() - range.offset(), 0, range.length())];
+                    content.seek(range.offset());
+                    content.readFully(part);
+                    return part;
+                };
+                return StoredTables.hasHeader(bytes, key)
+                        ? areIntactTables(store, key, file)
+                        : StoredLayer.isIntact(bytes, key, content.length());
+            }
+        }
+        if (COMPRESSED.matcher(key).find()) {
+            return decompresses(file);
+        }
+        if (key.endsWith(".history")) {
+            String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+            return text.endsWith("\n") && text.lines().allMatch(HISTORY_LINE.asMatchPredicate());
+        }
+        if (RAW_SEGMENT.matcher(key).find()) {
+            return Long.bitCount(Files.size(file)) == 1;
+        }
+        for (Map.Entry<Pattern, ObjectFormats.Format> format : FORMATS.entrySet()) {
+            if (format.getKey().matcher(key).find()) {
+                return decodes(format.getValue(), key, Files.readAllBytes(file));
+            }
+        }
+        return true;
+    }
+
+    private static boolean decompresses(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            try (CheckedZstd.Content content = CheckedZstd.open(in)) {
+                content.finish();
+            } catch (IOException e) {
+                return false;
+            }
+        }
+        return Files.size(file) > 0;
+    }
+
+    private static boolean decodes(ObjectFormats.Format format, String key, byte[] bytes) {
+        try {
+            format.decode(key, bytes);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** The checksums of run tables are in the manifests. A comparison with the twin usually saves reading those. */
+    private static boolean areIntactTables(ObjectStore store, String key, Path file) throws IOException {
+        String twin = twinOf(key).orElseThrow();
+        if (hasContent(store, twin, file)) {
+            return true;
+        }
+        String original = TableObject.originalKey(key);
+        SnapshotStore snapshots = new SnapshotStore(store, PageKeys.timelineOf(original));
+        for (ManifestHeads.Head head : new ManifestHeads(1).list(snapshots).readable()) {
+            if (head.objects().stream().anyMatch(object -> object.key().equals(original))) {
+                byte[] content = Files.readAllBytes(file);
+                return StoredTables.of(store, snapshots.read(head.name())).stream()
+                        .anyMatch(tables -> tables.key().equals(original) && tables.areIn(content));
+            }
+        }
+        // Only branches use these tables. The check of each branch verifies them.
+        return !store.exists(twin);
+    }
+
+    /** Returns true if the object exists and has exactly the content of the file. */
+    private static boolean hasContent(ObjectStore store, String key, Path file) throws IOException {
+        try (InputStream one = store.open(key);
+                InputStream other = Files.newInputStream(file)) {
+            byte[] part;
+            do {
+                part = one.readNBytes(CHUNK);
+                if (!Arrays.equals(part, other.readNBytes(CHUNK))) {
+                    return false;
+                }
+            } while (part.length == CHUNK);
+            return true;
+        } catch (FileNotFoundException e) {
+            return false;
+        }
+    }
+}

@@ -14,6 +14,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "BENCHMARK",
         subcommands = {
+            BackupBench.class,
             BranchBench.class,
             CatalogBench.class,
             ClientsBench.class,

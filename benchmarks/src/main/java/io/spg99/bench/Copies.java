@@ -1,13 +1,19 @@
 package io.spg99.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.SafekeeperProcess;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -188,6 +194,58 @@ final class Copies {
                         file.getKey().equals("control") ? control(file.getValue(), copy) : file.getValue());
             }
         }
+    }
+
+    /** Adds the timelines to the directory that is the object storage of the platform, which must have stopped. */
+    void writeObjects() throws IOException {
+        Path root = dev.data().resolve("objects");
+        ObjectStore objects = new LocalObjectStore(root);
+        SnapshotStore snapshots = new SnapshotStore(objects, new TimelineId(original.timeline()));
+        List<String> keys = objects.list("timelines/" + original.timeline() + "/");
+        Parallel.map(copies, AT_ONCE, copy -> {
+            TimelineId timeline = new TimelineId(copy.timeline());
+            for (String key : keys) {
+                Path file = root.resolve(key.replace(original.timeline(), copy.timeline()));
+                Files.createDirectories(file.getParent());
+                if (snapshots.owns(key)) {
+                    Files.write(file, layer(Files.readAllBytes(root.resolve(key)), copy));
+                } else if (!key.startsWith(snapshots.manifests()) && !key.startsWith(snapshots.copies())) {
+                    Files.createLink(file, root.resolve(key));
+                }
+            }
+            for (String name : snapshots.names()) {
+                new SnapshotStore(objects, timeline).publishFirst(manifest(snapshots.read(name), timeline));
+            }
+            return copy;
+        });
+    }
+
+    private static Manifest manifest(Manifest of, TimelineId timeline) {
+        return new Manifest(
+                timeline,
+                of.systemIdentifier(),
+                of.segmentSize(),
+                of.image(),
+                of.generation(),
+                of.redo(),
+                of.end(),
+                of.madeAtMillis(),
+                of.layers(),
+                of.directories(),
+                of.files());
+    }
+
+    /** The 24 bytes of a layer's header end with its timeline. The CRC-32C in its footer covers header and index. */
+    private static byte[] layer(byte[] content, Names copy) {
+        ByteBuffer layer = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+        layer.put(8, HexFormat.of().parseHex(copy.timeline()));
+        int checksum = content.length - 8;
+        int indexAndCounts = 8 * layer.getInt(checksum - Integer.BYTES) + 8;
+        CRC32C crc = new CRC32C();
+        crc.update(content, 0, 24);
+        crc.update(content, checksum - indexAndCounts, indexAndCounts);
+        layer.putInt(checksum, (int) crc.getValue());
+        return content;
     }
 
     /** A control file names its timeline, and ends with a CRC-32C. */

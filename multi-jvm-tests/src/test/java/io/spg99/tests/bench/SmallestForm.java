@@ -139,6 +139,10 @@ enum SmallestForm {
     TEMPLATE(Subject.COPIES, "template --sizes 1MB --rounds 1 --warm-up 0", """
             unchanged template stock # ms, SPG99 # ms, ratio #
             just after a commit stock # ms, SPG99 # ms, ratio #"""),
+    BACKUP(Subject.COPIES, "backup --rows unchanged,first --databases 2 --size 1MB --delay 0", """
+            nothing has changed # # #
+            reading everything again within # days adds # to an hourly pass, and # to a daily one
+            plain copy # s, first pass with its check # s, ratio #"""),
     READERS(Subject.COPIES, "readers --size 1MB --rounds 1 --seconds 1 --wakes 1 --inserts 10", """
             stock standby median # ms, p99 # ms replica median # ms, p99 # ms
             at 1MB writer median # ms, p99 # ms

@@ -9,6 +9,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,13 +102,13 @@ class SystemDatabaseIT {
         EarlierData.unpack(data);
         Path log = data.resolve("logs").resolve("spg99.log");
         for (String line : Rounds.all() ? WHILE_CARRIED_OVER : WHILE_CARRIED_OVER.subList(0, 1)) {
-            Files.deleteIfExists(log);
+            FileTree.delete(log.getParent());
             Process dev = DevProcess.launch(data);
             try {
                 Awaitility.await(line)
-                        .atMost(Duration.ofSeconds(90))
+                        .atMost(Limits.HANG)
                         .pollInterval(Duration.ofMillis(5))
-                        .until(() -> Files.exists(log) && Files.readString(log).contains(line));
+                        .until(() -> Files.exists(log) && NodeLogs.read(data).contains(line));
             } finally {
                 dev.destroyForcibly().waitFor();
             }

@@ -11,6 +11,7 @@ import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ProcessSignal;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
@@ -143,7 +144,8 @@ class DiskFaultsIT {
     @Test
     void givenALoad_whenTheDiskOfASafekeeperIsFull_thenNothingIsAcknowledgedUntilThereIsRoom() throws Exception {
         SmallDisk.assumePossible();
-        Path logs = Files.createDirectory(platform.data().resolve("sk3-logs"));
+        Path logs =
+                Files.createDirectories(platform.data().resolve("sk3-outside").resolve("logs"));
         Path home = platform.safekeeperDirectory("sk3");
         TestDatabase database = platform.createDatabase();
         database.execute("CREATE TABLE big (filler text)");
@@ -174,7 +176,8 @@ class DiskFaultsIT {
                 ProcessSignal.KILL.send(database.postmaster());
                 Awaitility.await("it says that the disk is full")
                         .atMost(Limits.HANG)
-                        .until(() -> Files.readAllLines(logs.resolve("spg99.log")).stream()
+                        .until(() -> NodeLogs.read(logs.getParent())
+                                .lines()
                                 .anyMatch(line -> line.contains("will be reopened later")
                                         && line.contains("No space left on device")));
                 database.awaitReadyAfter(generation);
@@ -205,7 +208,7 @@ class DiskFaultsIT {
             // What was on its disk is lost: it must not come back with an older one.
             platform.kill("sk3");
             FileTree.delete(home);
-            FileTree.delete(logs);
+            FileTree.delete(logs.getParent());
         }
     }
 

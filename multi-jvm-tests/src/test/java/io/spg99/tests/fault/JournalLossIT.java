@@ -61,7 +61,22 @@ class JournalLossIT {
     }
 
     private static void kill() throws IOException {
+        List<Long> processes = processes();
         ProcessSignal.KILL.send(postmaster());
+        awaitEndOf(processes);
+    }
+
+    private static List<Long> processes() {
+        return PostgresProcesses.ofDatabase(dev.data(), "system");
+    }
+
+    /** A backend outlives its postmaster for a moment. If it gets a commit, the outcome is unknown, which is a 503. */
+    private static void awaitEndOf(List<Long> processes) {
+        Awaitility.await("the server has no process left")
+                .atMost(Limits.HANG)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() -> Collections.disjoint(processes, processes()));
     }
 
     private static int one(String url, String user, String password) throws SQLException {
@@ -194,28 +209,16 @@ class JournalLossIT {
 
     @Test
     void givenAnApiRequest_whenTheJournalsServerHasJustBeenKilled_thenItWaitsForItsReturn() throws Exception {
-        List<Long> processes = PostgresProcesses.ofDatabase(dev.data(), "system");
         kill();
-        // A backend outlives its postmaster for a moment. If it gets the commit, the outcome is unknown, which is a
-        // 503.
-        Awaitility.await("the killed server has no process left")
-                .atMost(Limits.HANG)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(5))
-                .until(() -> Collections.disjoint(processes, PostgresProcesses.ofDatabase(dev.data(), "system")));
         assertEquals(
                 201, dev.api().post("/v2/tenants", "{\"name\":\"patient\"}").status());
     }
 
     @Test
     void givenAFrozenServer_whenItDoesNotAnswer_thenItIsReplaced() throws Exception {
-        long frozen = postmaster();
-        ProcessSignal.STOP.send(frozen);
-        Awaitility.await("another one serves")
-                .atMost(Limits.HANG)
-                .pollInterval(Duration.ofMillis(200))
-                .ignoreExceptionsInstanceOf(IllegalStateException.class)
-                .until(() -> postmaster() != frozen);
+        List<Long> frozen = processes();
+        ProcessSignal.STOP.send(postmaster());
+        awaitEndOf(frozen);
         assertEquals(201, dev.api().post("/v2/tenants", "{\"name\":\"thawed\"}").status());
     }
 }

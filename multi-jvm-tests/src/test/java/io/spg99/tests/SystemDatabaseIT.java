@@ -102,7 +102,7 @@ class SystemDatabaseIT {
         EarlierData.unpack(data);
         Path log = data.resolve("logs").resolve("spg99.log");
         for (String line : Rounds.all() ? WHILE_CARRIED_OVER : WHILE_CARRIED_OVER.subList(0, 1)) {
-            FileTree.delete(log.getParent());
+            FileTree.delete(data.resolve("logs"));
             Process dev = DevProcess.launch(data);
             try {
                 Awaitility.await(line)

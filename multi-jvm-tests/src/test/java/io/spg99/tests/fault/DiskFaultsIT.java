@@ -144,8 +144,8 @@ class DiskFaultsIT {
     @Test
     void givenALoad_whenTheDiskOfASafekeeperIsFull_thenNothingIsAcknowledgedUntilThereIsRoom() throws Exception {
         SmallDisk.assumePossible();
-        Path logs =
-                Files.createDirectories(platform.data().resolve("sk3-outside").resolve("logs"));
+        Path outside = platform.data().resolve("sk3-outside");
+        Path logs = Files.createDirectories(outside.resolve("logs"));
         Path home = platform.safekeeperDirectory("sk3");
         TestDatabase database = platform.createDatabase();
         database.execute("CREATE TABLE big (filler text)");
@@ -176,7 +176,7 @@ class DiskFaultsIT {
                 ProcessSignal.KILL.send(database.postmaster());
                 Awaitility.await("it says that the disk is full")
                         .atMost(Limits.HANG)
-                        .until(() -> NodeLogs.read(logs.getParent())
+                        .until(() -> NodeLogs.read(outside)
                                 .lines()
                                 .anyMatch(line -> line.contains("will be reopened later")
                                         && line.contains("No space left on device")));
@@ -208,7 +208,7 @@ class DiskFaultsIT {
             // What was on its disk is lost: it must not come back with an older one.
             platform.kill("sk3");
             FileTree.delete(home);
-            FileTree.delete(logs.getParent());
+            FileTree.delete(outside);
         }
     }
 

@@ -112,14 +112,13 @@ final class SettingsManual {
     private void row(String path, String name, ConfigValue value) {
         List<String> meaning = new ArrayList<>();
         meaning.add(meaning(path, value));
-        if (variables.containsKey(path)) {
-            meaning.add("Environment variable: `" + variables.get(path) + "`.");
-        }
         if (SettingsFile.DECIDED.containsKey(path)) {
             meaning.add("With `spg99 dev`, " + SettingsFile.DECIDED.get(path) + ".");
         }
-        text.append("| `%s` | %s | %s |%n"
-                .formatted(name, value(value), String.join(" ", meaning).strip()));
+        String variable = variables.containsKey(path) ? " (`" + variables.get(path) + "`)" : "";
+        text.append("| `%s`%s | %s | %s |%n"
+                .formatted(
+                        name, variable, value(value), String.join(" ", meaning).strip()));
     }
 
     private static String meaning(String path, ConfigValue value) {

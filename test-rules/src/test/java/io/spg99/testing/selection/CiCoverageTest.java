@@ -24,11 +24,11 @@ class CiCoverageTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path GUARANTEES = ROOT.resolve(Project.GUARANTEES);
 
-    private static final Pattern NUMBERED_ITEM = Pattern.compile("(?m)^(\\d+)\\. ");
-    private static final Pattern NUMBERED_ROW = Pattern.compile("(?m)^\\| (\\d+) \\|");
+    /** The label of an item of a list, such as 7 or F2. It is empty if the item has none. */
+    private static final Pattern ITEM = Pattern.compile("(?m)^(?:\\* (?:\\*\\*)?|(?=\\d+\\. ))(F?\\d*)");
 
-    /** A row of a table that is neither its heading nor the line below that. */
-    private static final Pattern ROW = Pattern.compile("(?m)^(\\| .*)$(?!\n\\|-)");
+    private static final Pattern ROW_WITH_TEST =
+            Pattern.compile("(?m)^\\| (F?\\d+) \\| " + Project.NAMED_TEST.pattern());
 
     private static Project project;
     private static List<TestMethod> tests;
@@ -62,17 +62,13 @@ class CiCoverageTest {
 
     @Test
     void everyGuaranteeAndEverySurvivedFailureNamesATest() throws IOException {
-        String guarantees = section("Guarantees");
-        assertEquals(found(NUMBERED_ITEM, guarantees), found(NUMBERED_ROW, guarantees));
-        for (String section : List.of(guarantees, section("Availability"))) {
-            List<String> rows = found(ROW, section);
-            assertFalse(rows.isEmpty(), section);
-            assertEquals(
-                    List.of(),
-                    rows.stream()
-                            .filter(Project.NAMED_TEST.asPredicate().negate())
-                            .toList());
+        List<String> labels = new ArrayList<>();
+        for (String heading : List.of("Guarantees", "Availability")) {
+            List<String> items = found(ITEM, section(heading));
+            assertFalse(items.isEmpty(), heading);
+            labels.addAll(items);
         }
+        assertEquals(labels, found(ROW_WITH_TEST, section("Tests")));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.tests;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -10,6 +11,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every command and statement in the blocks of {@code docs/guide} succeeds. Each page runs in one shell, with tenants of
- * its own. {@code -Dspg99.pages=REGEX} selects pages by the names of their files.
+ * Every command and statement in the blocks of {@code docs/guide} succeeds, and prints what the page shows. Each page
+ * runs in one shell, with tenants of its own. {@code -Dspg99.pages=REGEX} selects pages by the names of their files.
  */
 @Slow
 @ExtendWith(SharedDev.class)
@@ -49,7 +51,10 @@ class GuideIT {
 
     private static final Pattern TENANT = Pattern.compile("(?:tenant create|given) ([a-z][\\w-]*)");
 
-    private static final String FINISHED = "All examples have run.";
+    /** Begins the line that the script prints before each step, and at its end. */
+    private static final String MARK = "=== ";
+
+    private static final String FINISHED = MARK + "All examples have run.";
 
     private static SourceServer stock;
     private static ResidentClient client;
@@ -110,8 +115,9 @@ class GuideIT {
     @ParameterizedTest
     @MethodSource("pages")
     void everyExampleOfThePageSucceeds(String page, @TempDir Path home) throws Exception {
-        String script = GuidePage.steps(Files.readString(GUIDE.resolve(page))).stream()
-                .map(step -> "echo '--- %s:%d'\n%s".formatted(page, step.line(), step.commands()))
+        List<GuidePage.Step> steps = GuidePage.steps(Files.readString(GUIDE.resolve(page)));
+        String script = steps.stream()
+                .map(step -> "echo '%sline %d'\n%s".formatted(MARK, step.line(), step.commands()))
                 .collect(Collectors.joining());
         for (Map.Entry<String, String> placeholder : placeholders(page).entrySet()) {
             assertTrue(script.contains(placeholder.getKey()), page + " no longer has " + placeholder.getKey());
@@ -127,9 +133,24 @@ class GuideIT {
         try {
             String output = run(FUNCTIONS + script + "echo '" + FINISHED + "'\n", home);
             assertTrue(output.contains(FINISHED), output);
+            assertShownOutputs(page, steps, output.replace(suffix, ""));
         } finally {
             tenants.forEach(tenant -> delete(tenant + suffix));
         }
+    }
+
+    private static void assertShownOutputs(String page, List<GuidePage.Step> steps, String output) {
+        List<String> parts = List.of(output.split(MARK + "line \\d+\n|" + Pattern.quote(FINISHED), -1));
+        assertEquals(steps.size() + 2, parts.size(), output);
+        List<String> wrong = new ArrayList<>();
+        for (int i = 0; i < steps.size(); i++) {
+            GuidePage.Step step = steps.get(i);
+            String printed = parts.get(i + 1);
+            if (step.output().filter(shown -> !shown.isPartOf(printed)).isPresent()) {
+                wrong.add("%s:%d prints this instead:%n%s".formatted(page, step.line(), printed));
+            }
+        }
+        assertEquals(List.of(), wrong);
     }
 
     /** Returns the output, which ends at the first command that fails. */

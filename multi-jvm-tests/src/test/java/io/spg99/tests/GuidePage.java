@@ -2,6 +2,7 @@ package io.spg99.tests;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,10 +18,12 @@ final class GuidePage {
     private static final String BLOCK =
             "^(?<indent> *)(?<fence>`{3,}|~{3,})(?<language>[^\n]*)\n(?<code>.*?)^ *\\k<fence>$";
 
-    private static final Pattern PART = Pattern.compile("(?sm)" + SETUP + "|" + MARK + BLOCK);
+    private static final String OUTPUT = "(?:\\s*^ *```text\n(?<output>.*?)^ *```$)?";
 
-    /** A part of the script, and the line of the page at which it begins. */
-    record Step(long line, String commands) {}
+    private static final Pattern PART = Pattern.compile("(?sm)" + SETUP + "|" + MARK + BLOCK + OUTPUT);
+
+    /** A part of the script, the line of the page at which it begins, and the output that the page shows for it. */
+    record Step(long line, String commands, Optional<ShownOutput> output) {}
 
     private GuidePage() {}
 
@@ -31,10 +34,12 @@ final class GuidePage {
         while (part.find()) {
             long line = page.substring(0, part.start() + 1).lines().count();
             if (part.group("setup") != null) {
-                steps.add(new Step(line, part.group("setup").strip() + "\n"));
+                steps.add(new Step(line, part.group("setup").strip() + "\n", Optional.empty()));
             } else if (part.group("mark") == null && !DATA.contains(part.group("language"))) {
                 String code = part.group("code").replaceAll("(?m)^" + part.group("indent"), "");
-                steps.add(new Step(line, commands(part.group("language"), code, line)));
+                Optional<ShownOutput> output =
+                        Optional.ofNullable(part.group("output")).map(ShownOutput::new);
+                steps.add(new Step(line, commands(part.group("language"), code, line), output));
             }
         }
         return steps;

@@ -1,16 +1,13 @@
 package io.spg99.cluster.journal;
 
+import io.spg99.storage.thread.Delay;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,9 +22,7 @@ final class JournalRetry {
     /** The name is part of each log line, so it does not follow the name of the class. */
     private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.journal.Patience");
 
-    private static final Duration PAUSE = Duration.ofMillis(100);
-
-    private static final Executor LATER = CompletableFuture.delayedExecutor(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
+    private static final Delay PAUSE = Delay.ofMillis(100);
 
     /** The SQLSTATE classes that blame the request: bad data, a violated constraint, a wrong statement. */
     private static final List<String> PERMANENT_ERRORS = List.of("22", "23", "42");
@@ -41,15 +36,8 @@ final class JournalRetry {
     static <T> CompletionStage<T> untilDone(Supplier<CompletionStage<T>> attempt) {
         return attempt.get()
                 .exceptionallyCompose(failure -> isTransient(failure)
-                        ? whileWaiting(failure, () -> again(attempt))
+                        ? whileWaiting(failure, () -> PAUSE.then(() -> PAUSE.retry(attempt, JournalRetry::isTransient)))
                         : CompletableFuture.failedStage(failure));
-    }
-
-    private static <T> CompletionStage<T> again(Supplier<CompletionStage<T>> attempt) {
-        return CompletableFuture.supplyAsync(attempt, LATER)
-                .thenCompose(Function.identity())
-                .exceptionallyCompose(
-                        failure -> isTransient(failure) ? again(attempt) : CompletableFuture.failedStage(failure));
     }
 
     private static <T> CompletionStage<T> whileWaiting(Throwable reason, Supplier<CompletionStage<T>> work) {

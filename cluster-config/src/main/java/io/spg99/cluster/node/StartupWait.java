@@ -1,8 +1,8 @@
 package io.spg99.cluster.node;
 
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -43,15 +43,10 @@ final class StartupWait {
     }
 
     private void explainIfSlow(CompletableFuture<?> step, String explanation) {
-        CompletableFuture.runAsync(
-                () -> {
-                    if (!step.isDone()) {
-                        operator.accept(explanation);
-                    }
-                },
-                CompletableFuture.delayedExecutor(
-                        EXPLAIN_AFTER.toMillis(),
-                        TimeUnit.MILLISECONDS,
-                        node.resources().blocking()));
+        Delay.of(EXPLAIN_AFTER).on(node.resources().blocking()).run(() -> {
+            if (!step.isDone()) {
+                operator.accept(explanation);
+            }
+        });
     }
 }

@@ -12,6 +12,7 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.replication.IdentitySocketFactory;
 import io.spg99.storage.socket.UnixSocket;
+import io.spg99.storage.thread.Delay;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -154,8 +155,7 @@ public final class SystemWriter implements LeaseHolder, AutoCloseable {
     @Override
     public void refused(LeaseEvent.Refused refusal) {
         tell(new GatewayRegistry.Return(SystemDatabase.ID, this));
-        CompletableFuture.delayedExecutor(ASK_AGAIN.toMillis(), TimeUnit.MILLISECONDS)
-                .execute(this::ask);
+        Delay.of(ASK_AGAIN).run(this::ask);
     }
 
     /** Nothing is read from a writer that is not the writer yet. */

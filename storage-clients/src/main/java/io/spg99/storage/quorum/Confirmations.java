@@ -5,6 +5,7 @@ import io.spg99.storage.safekeeper.SafekeeperDirectory;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.thread.Delay;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -13,9 +14,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -68,7 +66,7 @@ final class Confirmations {
         if (protocol.position(request.generation()).isEmpty()) {
             request.replyTo().tell(Optional.empty());
         } else {
-            ask(request, 1, Optional.empty(), Runnable::run);
+            await(askAll(), request, 1, Optional.empty());
         }
     }
 
@@ -85,8 +83,8 @@ final class Confirmations {
         } else if (!known.get().end().isBefore(wanted.get())) {
             request.replyTo().tell(known.map(wal -> silentLast(wal, heard.positions())));
         } else if (heard.round() < MOST_ROUNDS) {
-            long pause = FIRST_PAUSE_MILLIS << (heard.round() - 1);
-            ask(request, heard.round() + 1, wanted, CompletableFuture.delayedExecutor(pause, TimeUnit.MILLISECONDS));
+            Delay pause = Delay.ofMillis(FIRST_PAUSE_MILLIS << (heard.round() - 1));
+            await(pause.then(this::askAll), request, heard.round() + 1, wanted);
         } else {
             request.replyTo().tell(Optional.empty());
         }
@@ -120,15 +118,19 @@ final class Confirmations {
                         : highestFirst.stream().findFirst().orElse(Lsn.ZERO));
     }
 
-    private void ask(QuorumCommand.Confirm request, int round, Optional<Lsn> wanted, Executor when) {
-        Scheduler scheduler = context.getSystem().scheduler();
+    private void await(
+            CompletionStage<List<SafekeeperReply.Position>> answers,
+            QuorumCommand.Confirm request,
+            int round,
+            Optional<Lsn> wanted) {
         context.pipeToSelf(
-                CompletableFuture.supplyAsync(() -> askAll(scheduler), when).thenCompose(Function.identity()),
+                answers,
                 (positions, failure) -> new Heard(request, round, wanted, positions == null ? List.of() : positions));
     }
 
     /** Any thread may call it. */
-    private CompletionStage<List<SafekeeperReply.Position>> askAll(Scheduler scheduler) {
+    private CompletionStage<List<SafekeeperReply.Position>> askAll() {
+        Scheduler scheduler = context.getSystem().scheduler();
         List<CompletableFuture<Optional<SafekeeperReply.Position>>> answers = safekeepers.reachable().values().stream()
                 .map(safekeeper -> AskPattern.<SafekeeperCommand, SafekeeperReply>ask(
                                 safekeeper,

@@ -13,6 +13,7 @@ import io.spg99.storage.safekeeper.SafekeeperReply;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.thread.Delay;
 import io.spg99.storage.thread.Threads;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
@@ -25,9 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -158,8 +156,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private static final Duration REPORT_INTERVAL = Duration.ofMillis(100);
 
     /** Delays the next report while read replicas wait for it. The actors' timers are too coarse for that. */
-    private static final Executor REPORT_FOR_REPLICAS =
-            CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Delay REPORT_FOR_REPLICAS = Delay.ofMillis(10).on(Runnable::run);
 
     /** A disk that failed is not tried again at once. */
     private static final Duration REOPEN_AFTER = Duration.ofSeconds(2);
@@ -792,7 +789,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         changed();
         report();
         if (hasReplicas) {
-            REPORT_FOR_REPLICAS.execute(() -> self.tell(Tick.REPORT));
+            REPORT_FOR_REPLICAS.run(() -> self.tell(Tick.REPORT));
         } else {
             timers.startSingleTimer(Tick.REPORT, REPORT_INTERVAL);
         }

@@ -3,6 +3,7 @@ package io.spg99.storage.pages;
 import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.thread.Delay;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,8 +13,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Answers reads from the copies in a basebackup while a start lasts, and passes everything else on. */
@@ -27,8 +26,7 @@ final class BasebackupFirst extends ForwardingObjectStore {
     BasebackupFirst(Basebackup basebackup, ObjectStore next) {
         super(next);
         this.copies = basebackup;
-        CompletableFuture.delayedExecutor(KEPT.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(() -> copies = Basebackup.NO_SNAPSHOT);
+        Delay.of(KEPT).on(Runnable::run).run(() -> copies = Basebackup.NO_SNAPSHOT);
     }
 
     @Override

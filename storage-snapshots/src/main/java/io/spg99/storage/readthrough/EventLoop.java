@@ -1,5 +1,6 @@
 package io.spg99.storage.readthrough;
 
+import io.spg99.storage.thread.Delay;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
@@ -9,9 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,8 +61,7 @@ final class EventLoop {
     /** Submits a task after the pause between two attempts. */
     void retryLater(Runnable task) {
         // The common pool is avoided: it has one thread on a small machine, and other code may block that thread.
-        CompletableFuture.delayedExecutor(retryPause.toMillis(), TimeUnit.MILLISECONDS, Runnable::run)
-                .execute(() -> submit(task));
+        Delay.of(retryPause).on(Runnable::run).run(() -> submit(task));
     }
 
     boolean isClosed() {

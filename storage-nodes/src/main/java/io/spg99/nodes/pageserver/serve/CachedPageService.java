@@ -9,6 +9,7 @@ import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.pages.PageRequest;
 import io.spg99.storage.pages.PageService;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.Delay;
 import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
@@ -18,10 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +34,7 @@ public final class CachedPageService implements PageService {
 
     private final PageCache cache;
     private final Basebackups basebackups;
-    private final Executor afterStart;
+    private final Delay afterStart;
     private final RequestCounters counters;
 
     /** The timelines whose layers are about to be pulled. */
@@ -45,7 +44,7 @@ public final class CachedPageService implements PageService {
     public CachedPageService(PageCache cache, Executor threads, MeterRegistry meters) {
         this.cache = cache;
         this.basebackups = new Basebackups(cache, threads);
-        this.afterStart = CompletableFuture.delayedExecutor(PULL_DELAY.toMillis(), TimeUnit.MILLISECONDS, threads);
+        this.afterStart = Delay.of(PULL_DELAY).on(threads);
         this.counters = new RequestCounters(meters);
     }
 
@@ -73,7 +72,7 @@ public final class CachedPageService implements PageService {
                     hasStartObject(timeline, previous) ? basebackups.startObject(timeline, previous) : Optional.empty();
             Basebackup basebackup = cached.isPresent() ? cached.get() : basebackups.find(timeline, previous);
             if (basebackup.snapshot().isPresent() && pulling.add(timeline)) {
-                afterStart.execute(() -> pull(timeline, basebackup));
+                afterStart.run(() -> pull(timeline, basebackup));
             }
             return basebackup;
         });

@@ -242,6 +242,7 @@ ENUM_TYPE(NodeTag);
 #define T_BoolExpr 21
 #define T_RelabelType 27
 #define T_SQLValueFunction 40
+#define T_TargetEntry 61
 #define T_RangeTblRef 62
 #define T_JoinExpr 63
 #define T_FromExpr 64
@@ -317,6 +318,7 @@ ENUM_TYPE(NodeTag);
 #define T_StartReplicationCmd 449
 
 ENUM_TYPE(CmdType);
+#define CMD_SELECT 1
 #define CMD_UPDATE 2
 #define CMD_DELETE 4
 
@@ -380,6 +382,15 @@ typedef struct
     unsigned int varlevelsup;
     MORE_FIELDS
 } Var;
+
+typedef struct
+{
+    char skipped_1[8];
+    Expr *expr;
+    char skipped_2[16];
+    unsigned int ressortgroupref;
+    MORE_FIELDS
+} TargetEntry;
 
 typedef struct
 {
@@ -863,13 +874,20 @@ typedef struct
 
 typedef struct
 {
-    char skipped_1[32];
-    Node *utilityStmt;
+    char skipped_1[4];
+    CmdType commandType;
     char skipped_2[24];
+    Node *utilityStmt;
+    char skipped_3[16];
+    List *cteList;
     List *rtable;
     List *rteperminfos;
     FromExpr *jointree;
-    char skipped_3[168];
+    char skipped_4[24];
+    List *targetList;
+    char skipped_5[112];
+    Node *setOperations;
+    char skipped_6[16];
     int stmt_location;
     int stmt_len;
     MORE_FIELDS
@@ -878,6 +896,7 @@ typedef struct
 ENUM_TYPE(RTEKind);
 #define RTE_RELATION 0
 #define RTE_SUBQUERY 1
+#define RTE_CTE 6
 
 typedef struct
 {
@@ -889,8 +908,20 @@ typedef struct
     unsigned int perminfoindex;
     struct TableSampleClause *tablesample;
     Query *subquery;
+    char skipped_3[80];
+    char *ctename;
+    unsigned int ctelevelsup;
     MORE_FIELDS
 } RangeTblEntry;
+
+typedef struct
+{
+    char skipped_1[8];
+    char *ctename;
+    char skipped_2[16];
+    Node *ctequery;
+    MORE_FIELDS
+} CommonTableExpr;
 
 typedef struct
 {
@@ -1129,6 +1160,8 @@ extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, boo
 
 #define FirstLowInvalidHeapAttributeNumber -7
 #define QTW_IGNORE_RT_SUBQUERIES 1
+#define QTW_IGNORE_CTE_SUBQUERIES 2
+#define QTW_IGNORE_JOINALIASES 4
 
 typedef bool (*tree_walker_callback)(Node *node, void *context);
 typedef PlannedStmt *(*planner_hook_type)(Query *query, const char *text, int options, ParamListInfo parameters);
@@ -1985,6 +2018,7 @@ extern char *downcase_identifier(const char *identifier, int length, bool warn, 
 extern text *cstring_to_text(const char *value);
 extern char *text_to_cstring(const text *value);
 extern const char *quote_identifier(const char *identifier);
+extern char *quote_literal_cstr(const char *text);
 extern char *quote_qualified_identifier(const char *qualifier, const char *identifier);
 
 /*** commands/alter.h, commands/comment.h, commands/extension.h, commands/typecmds.h ***/

@@ -32,11 +32,23 @@
 #define PID_COLUMN 3
 #define BACKEND_TYPE_COLUMN 22
 
-/* One use of a relation: its query, and its position in that query's range table. */
+/* This is PostgreSQL's number for a reference to all columns. */
+#define WHOLE_ROW 0
+#define NO_COLUMN (-1)
+
+/* A query, and the queries that enclose it. */
+typedef struct Level
+{
+    const Query *query;
+    const struct Level *outer;
+} Level;
+
+/* One use of a relation: its query, its position in that query's range table, and the enclosing query. */
 typedef struct
 {
     const Query *query;
     int index;
+    const Level *outer;
 } Use;
 
 /*** Conditions that no sibling can meet ***/
@@ -103,6 +115,59 @@ is_local_oid(const Node *node, Use use)
     return is_built_in(entry) && entry->relid != DatabaseRelationId;
 }
 
+static bool
+is_activity(const RangeTblEntry *entry)
+{
+    return entry->rtekind == RTE_SUBQUERY && is_built_in(entry) &&
+           strcmp(get_rel_name(entry->relid), "pg_stat_activity") == 0;
+}
+
+static const Level *
+enclosing(const Level *level, unsigned int steps)
+{
+    return steps == 0 ? level : enclosing(level->outer, steps - 1);
+}
+
+/* Returns the subquery, view or WITH query that an entry stands for. Its query is NULL for any other entry. */
+static Level
+source_of(const RangeTblEntry *entry, const Level *level)
+{
+    if (entry->rtekind == RTE_CTE)
+    {
+        const Level *owner = enclosing(level, entry->ctelevelsup);
+
+        for (int i = 0; i < length_of(owner->query->cteList); i++)
+        {
+            const CommonTableExpr *with = element_of(owner->query->cteList, i);
+
+            if (strcmp(with->ctename, entry->ctename) == 0)
+                return (Level){AS(Query, with->ctequery), owner};
+        }
+    }
+    return (Level){entry->rtekind == RTE_SUBQUERY && !is_built_in(entry) ? entry->subquery : NULL, level};
+}
+
+/* Follows a column through the queries that pass it on unchanged, and returns its number in pg_stat_activity. */
+static int
+activity_column(const Node *node, const Level *level)
+{
+    const Var *var = AS(Var, node);
+    const RangeTblEntry *entry;
+    Level source;
+
+    if (node->type != T_Var)
+        return NO_COLUMN;
+    level = enclosing(level, var->varlevelsup);
+    entry = element_of(level->query->rtable, var->varno - 1);
+    if (var->varattno == WHOLE_ROW || is_activity(entry))
+        return var->varattno;
+    source = source_of(entry, level);
+    if (source.query == NULL || source.query->commandType != CMD_SELECT)
+        return NO_COLUMN;
+    node = element_of(source.query->targetList, var->varattno - 1);
+    return activity_column((const Node *) AS(TargetEntry, node)->expr, &source);
+}
+
 /* Tests one equality that all rows of a query's result meet. */
 typedef bool (*Equality)(const Node *left, const Node *right, Use use);
 
@@ -118,7 +183,8 @@ names_sibling(const Node *left, const Node *right, Use use)
 {
     const char *name = constant_name(right);
 
-    return is_column(left, use, NAME_COLUMN) && name != NULL && sibling_named(name) != NULL;
+    return name != NULL && activity_column(left, &(Level){use.query, use.outer}) == NAME_COLUMN &&
+           sibling_named(name) != NULL;
 }
 
 static bool
@@ -175,6 +241,88 @@ from_has(Equality wanted, const Node *from, Use use)
     return false;
 }
 
+/*** Statements that pick single sessions ***/
+
+static bool
+terminates(Node *node, void *unused)
+{
+    if (node == NULL)
+        return false;
+    if (node->type == T_FuncExpr && AS(FuncExpr, node)->funcid == F_PG_TERMINATE_BACKEND)
+        return true;
+    return node->type == T_Query ? query_tree_walker_impl(AS(Query, node), terminates, unused, 0)
+                                 : expression_tree_walker_impl(node, terminates, unused);
+}
+
+typedef struct
+{
+    Level level;
+    /* Whether activity_column sees each use of the query's columns. It does not for a UNION, or for IN (SELECT ...). */
+    bool followed;
+} Search;
+
+static bool query_picks_sessions(Level level, bool followed);
+
+/* Such a column decides nothing in its own query. */
+static bool
+is_only_output(const TargetEntry *target, const Search *search)
+{
+    const Query *query = search->level.query;
+    Node *value = (Node *) target->expr;
+    bool listed = false;
+
+    /* The arguments of an aggregate are nodes of the same type. */
+    for (int i = 0; i < length_of(query->targetList); i++)
+        listed |= element_of(query->targetList, i) == target;
+    if (!listed || !search->followed || target->ressortgroupref != 0)
+        return false;
+    return search->level.outer == NULL ? !terminates(value, NULL) : value->type == T_Var;
+}
+
+/* Finds a column, such as state, in which the sessions of one database differ. */
+static bool
+picks_sessions(Node *node, void *context)
+{
+    const Search *search = context;
+
+    if (node == NULL || (node->type == T_TargetEntry && is_only_output(AS(TargetEntry, node), search)))
+        return false;
+    if (node->type == T_Query)
+        return query_picks_sessions((Level){AS(Query, node), &search->level}, false);
+    if (node->type == T_Var)
+    {
+        int column = activity_column(node, &search->level);
+
+        return column == WHOLE_ROW || (column > PID_COLUMN && column != BACKEND_TYPE_COLUMN);
+    }
+    return expression_tree_walker_impl(node, picks_sessions, context);
+}
+
+static bool
+query_picks_sessions(Level level, bool followed)
+{
+    const Query *query = level.query;
+    Search search = {level, followed && query->commandType == CMD_SELECT};
+
+    for (int i = 0; i < length_of(query->cteList); i++)
+    {
+        const CommonTableExpr *with = element_of(query->cteList, i);
+
+        if (query_picks_sessions((Level){AS(Query, with->ctequery), &level}, true))
+            return true;
+    }
+    for (int i = 0; i < length_of(query->rtable); i++)
+    {
+        const RangeTblEntry *entry = element_of(query->rtable, i);
+
+        if (entry->rtekind == RTE_SUBQUERY && !is_built_in(entry) &&
+            query_picks_sessions((Level){entry->subquery, &level}, query->setOperations == NULL))
+            return true;
+    }
+    return query_tree_walker_impl((Query *) query, picks_sessions, &search,
+                                  QTW_IGNORE_RT_SUBQUERIES | QTW_IGNORE_CTE_SUBQUERIES | QTW_IGNORE_JOINALIASES);
+}
+
 /*** The replacement ***/
 
 static const RTEPermissionInfo *
@@ -209,20 +357,7 @@ lists_databases(const RangeTblEntry *entry, Use use)
 static bool
 selects_sessions_by_database(const RangeTblEntry *entry, Use use)
 {
-    return entry->rtekind == RTE_SUBQUERY && is_built_in(entry) && entry->perminfoindex != 0 &&
-           strcmp(get_rel_name(entry->relid), "pg_stat_activity") == 0 && reads(entry, use, NAME_COLUMN);
-}
-
-/* Finds a column, such as state, in which the sessions of one database differ. */
-static bool
-tests_single_sessions(Node *node, void *context)
-{
-    const Use *use = context;
-
-    if (node != NULL && node->type == T_Var)
-        return AS(Var, node)->varlevelsup == 0 && AS(Var, node)->varno == use->index &&
-               AS(Var, node)->varattno > PID_COLUMN && AS(Var, node)->varattno != BACKEND_TYPE_COLUMN;
-    return expression_tree_walker_impl(node, tests_single_sessions, context);
+    return is_activity(entry) && entry->perminfoindex != 0 && reads(entry, use, NAME_COLUMN);
 }
 
 /* The entry keeps its relation's OID, as that of a view does, so PostgreSQL still checks the privileges on it. */
@@ -246,58 +381,58 @@ add_databases(RangeTblEntry *entry, Use use)
         replace(entry, psprintf(DATABASES, MyDatabaseId));
 }
 
-/* A sibling's row stands for all of its sessions, so a query that picks some of them must not get it. */
+/* A sibling's row stands for all of its sessions, so a statement that picks some of them must not get it. */
 static void
-add_sessions(RangeTblEntry *entry, Use use)
+add_sessions(RangeTblEntry *entry, Use use, bool picks)
 {
-    Node *from = (Node *) use.query->jointree;
-
-    if (from_has(excludes_siblings, from, use))
+    if (from_has(excludes_siblings, (const Node *) use.query->jointree, use))
         return;
-    if (!tests_single_sessions(from, &use))
+    if (!picks)
         replace(entry, SESSIONS);
-    else if (from_has(names_sibling, from, use))
-        fail(ERRCODE_FEATURE_NOT_SUPPORTED, "the sessions of another database can only be ended all at once",
-             "Filter only by datname and pid, or connect to that database.");
+    for (const Level *level = &(Level){use.query, use.outer}; picks && level != NULL; level = level->outer)
+        if (from_has(names_sibling, (const Node *) level->query->jointree, (Use){level->query, 0, level->outer}))
+            fail(ERRCODE_FEATURE_NOT_SUPPORTED, "the sessions of another database can only be ended all at once",
+                 "Filter only by datname and pid, or connect to that database.");
 }
 
-static bool
-terminates(Node *node, void *unused)
+typedef struct
 {
-    if (node == NULL)
-        return false;
-    if (node->type == T_FuncExpr && AS(FuncExpr, node)->funcid == F_PG_TERMINATE_BACKEND)
-        return true;
-    return node->type == T_Query ? query_tree_walker_impl(AS(Query, node), terminates, unused, 0)
-                                 : expression_tree_walker_impl(node, terminates, unused);
-}
+    /* These two describe the whole statement. */
+    bool ends_sessions;
+    bool picks_sessions;
+    const Level *outer;
+} Visit;
 
 static bool
-visit(Node *node, void *ends_sessions)
+visit(Node *node, void *context)
 {
+    const Visit *around = context;
     Query *query = AS(Query, node);
+    Level level = {query, around->outer};
+    Visit inside = {around->ends_sessions, around->picks_sessions, &level};
 
     if (node == NULL || node->type != T_Query)
-        return expression_tree_walker_impl(node, visit, ends_sessions);
+        return expression_tree_walker_impl(node, visit, context);
     for (int i = 0; i < length_of(query->rtable); i++)
     {
         RangeTblEntry *entry = element_of(query->rtable, i);
-        Use use = {query, i + 1};
+        Use use = {query, i + 1, around->outer};
 
         if (lists_databases(entry, use))
             add_databases(entry, use);
-        else if (*(bool *) ends_sessions && selects_sessions_by_database(entry, use))
-            add_sessions(entry, use);
+        else if (around->ends_sessions && selects_sessions_by_database(entry, use))
+            add_sessions(entry, use, around->picks_sessions);
         else if (entry->rtekind == RTE_SUBQUERY && !is_built_in(entry))
-            visit((Node *) entry->subquery, ends_sessions);
+            visit((Node *) entry->subquery, &inside);
     }
-    return query_tree_walker_impl(query, visit, ends_sessions, QTW_IGNORE_RT_SUBQUERIES);
+    return query_tree_walker_impl(query, visit, &inside, QTW_IGNORE_RT_SUBQUERIES);
 }
 
 void
 add_siblings(Query *query)
 {
     bool ends_sessions = terminates((Node *) query, NULL);
+    Visit statement = {ends_sessions, ends_sessions && query_picks_sessions((Level){query, NULL}, true), NULL};
 
-    visit((Node *) query, &ends_sessions);
+    visit((Node *) query, &statement);
 }

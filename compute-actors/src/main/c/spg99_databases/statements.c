@@ -160,6 +160,37 @@ text_of(const PlannedStmt *planned, const char *text)
     return planned->stmt_len > 0 ? pnstrdup(start, (size_t) planned->stmt_len) : start;
 }
 
+/*
+ * What a backslash in '...' means depends on standard_conforming_strings, which can differ in the sibling. So each such
+ * string is written again as E'...', with the value that it has in this session.
+ */
+static const char *
+with_unambiguous_strings(const char *sql)
+{
+    core_yy_extra_type state;
+    core_yyscan_t scanner;
+    core_YYSTYPE token;
+    const char *result = "";
+    int copied = 0;
+    int location;
+
+    if (strchr(sql, '\\') == NULL)
+        return sql;
+    scanner = scanner_init(sql, &state, &ScanKeywords, ScanKeywordTokens);
+    state.escape_string_warning = false;
+    while (core_yylex(&token, &location, scanner) != 0)
+    {
+        if (sql[location] == '\'')
+        {
+            result = psprintf("%s%.*s %s", result, location - copied, sql + copied, quote_literal_cstr(token.str));
+            /* The scanner has put a zero byte behind the token. */
+            copied = location + (int) strlen(state.scanbuf + location);
+        }
+    }
+    scanner_finish(scanner);
+    return psprintf("%s%s", result, sql + copied);
+}
+
 /* The platform keeps IS_TEMPLATE, also that of this database, because it decides whether a sibling may drop it. */
 static void
 report_own_template_flag(const AlterDatabaseStmt *alter, bool top_level)
@@ -203,7 +234,7 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
     if (strcmp(intent.kind, "run") == 0)
     {
         add_option(&request, "command", GetCommandTagName(CreateCommandTag((Node *) statement)));
-        add_option(&request, "sql", text_of(planned, text));
+        add_option(&request, "sql", with_unambiguous_strings(text_of(planned, text)));
     }
     ask_platform(request);
     return true;

@@ -172,6 +172,17 @@ class DatabasesBySqlIT {
             execute(
                     admin,
                     "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname LIKE 'u%' AND state IS NULL");
+            for (String picksSessions : List.of(
+                    "WITH s AS (TABLE pg_stat_activity) SELECT %s FROM s WHERE datname = 'used' AND state IS NULL",
+                    "SELECT %s FROM (SELECT pid, state FROM pg_stat_activity WHERE datname = 'used') s WHERE state IS NULL",
+                    "SELECT %s FROM (SELECT pid, datname, state IS NULL AS idle FROM pg_stat_activity) s WHERE datname = 'used' AND idle",
+                    "SELECT CASE WHEN state IS NULL THEN %s END FROM pg_stat_activity WHERE datname = 'used'",
+                    "SELECT %s FROM pg_stat_activity a WHERE datname = 'used' AND NOT EXISTS (SELECT WHERE a.state = 'active')",
+                    "SELECT %s FROM pg_stat_activity WHERE datname = 'used' AND pid NOT IN (SELECT pid FROM pg_stat_activity WHERE state = 'active')",
+                    "SELECT %s FROM pg_stat_activity WHERE datname = 'used' GROUP BY pid HAVING max(state) IS NULL",
+                    "SELECT %s FROM pg_stat_activity WHERE datname = 'used' ORDER BY backend_start LIMIT 1")) {
+                assertFails("0A000", admin, picksSessions.formatted("pg_terminate_backend(pid)"));
+            }
             assertEquals(1, FirstColumn.number(used, "SELECT 1"));
 
             terminate.setString(1, "used");
@@ -200,6 +211,9 @@ class DatabasesBySqlIT {
         assertEquals(
                 "f",
                 tenant.query("app", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'shop'"));
+        assertEquals("f", tenant.query("app", """
+                WITH s AS (SELECT * FROM pg_stat_activity a LEFT JOIN pg_locks l USING (pid))
+                SELECT pg_terminate_backend(pid), upper(state) FROM (TABLE s) passed_on WHERE datname = 'shop'"""));
         assertEquals("1", tenant.query("shop", "TABLE item"));
 
         tenant.put("shop", "{\"sql_managed\": true}");
@@ -234,6 +248,15 @@ class DatabasesBySqlIT {
                                  has_database_privilege('public', oid, 'CONNECT'), datconnlimit,
                                  (SELECT bool_or('TimeZone=Asia/Tokyo' = ANY (setconfig))::text FROM pg_db_role_setting))
                 FROM pg_database WHERE datname = current_database()"""));
+        String comment =
+                "SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = current_database()";
+        tenant.execute("app", "SET standard_conforming_strings = off", "COMMENT ON DATABASE other IS'a\\tb''c\\\\'");
+        assertEquals("a\tb'c\\", tenant.query("other", comment));
+        tenant.execute(
+                "app",
+                "ALTER DATABASE other SET standard_conforming_strings = off",
+                "COMMENT /* it's */ ON DATABASE other IS 'a\\t'\n'b\\'");
+        assertEquals("a\\tb\\", tenant.query("other", comment));
         assertTrue(tenant.refused("42704", "app", "GRANT CONNECT ON DATABASE other TO local")
                 .contains("roles of its own"));
         tenant.refused("0A000", "app", "GRANT CONNECT ON DATABASE app, other TO PUBLIC");

@@ -34,8 +34,8 @@ public final class BatchingExecutorConfigurator extends ExecutorServiceConfigura
         BatchingExecutor executor = new BatchingExecutor(pool, System::nanoTime);
         try {
             scheduler.scheduleWithFixedDelay(
-                    TicklessScheduler.SLOT,
-                    TicklessScheduler.SLOT,
+                    TicklessScheduler.SHORTEST_SHARED,
+                    TicklessScheduler.SHORTEST_SHARED,
                     executor::assist,
                     ExecutionContext.fromExecutor(Runnable::run));
             return executor;

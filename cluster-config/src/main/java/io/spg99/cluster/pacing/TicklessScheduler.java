@@ -23,12 +23,18 @@ import scala.concurrent.duration.FiniteDuration;
 /**
  * The scheduler that {@code pekko.scheduler.implementation} names. Pekko's own scheduler wakes at every tick, and this
  * one sleeps until a timer is due. A single timer fires at the first tick after its delay. A periodic timer fires at
- * the nearest multiple of {@link #SLOT}, so that all periodic timers of a node share ten wake-ups a second.
+ * the first multiple of {@link #SLOT} after its delay, so that all periodic timers of a node share nine wake-ups a second.
  */
 public final class TicklessScheduler extends AbstractScheduler implements Closeable {
 
     /** A periodic timer with a shorter delay is treated as a single one. */
-    static final Duration SLOT = Duration.ofMillis(100);
+    static final Duration SHORTEST_SHARED = Duration.ofMillis(100);
+
+    /**
+     * A timer's next delay begins only when its task has run. With a slot of 100 ms, a timer of 100 ms would therefore
+     * just miss every second one.
+     */
+    static final Duration SLOT = Duration.ofMillis(110);
 
     /** A longer delay counts as this one, so that no sum overflows. */
     private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
@@ -81,10 +87,8 @@ public final class TicklessScheduler extends AbstractScheduler implements Closea
 
     /** All times are in nanoseconds. */
     static long due(long now, long delay, boolean periodic, long tick) {
-        long slot = SLOT.toNanos();
-        return periodic && delay >= slot
-                ? Math.floorDiv(now + delay + slot / 2, slot) * slot
-                : Math.ceilDiv(now + delay, tick) * tick;
+        long step = periodic && delay >= SHORTEST_SHARED.toNanos() ? SLOT.toNanos() : tick;
+        return Math.ceilDiv(now + delay, step) * step;
     }
 
     @Override

@@ -60,23 +60,34 @@ class TicklessSchedulerTest {
     }
 
     @Test
-    void periodicTimersKeepTheirIntervalsAndShareTenWakeUpsASecond() {
+    void aPeriodicTimerIsNeverEarlyAndAtMostOneSlotLate() {
+        for (long now = 0; now < 500 * MILLI; now += 7 * MILLI + 1) {
+            for (long delay : List.of(TICK, 100 * MILLI, 140 * MILLI, 5000 * MILLI)) {
+                long late = TicklessScheduler.due(now, delay, true, TICK) - now - delay;
+                assertTrue(
+                        late >= 0 && late < TicklessScheduler.SLOT.toNanos(),
+                        "now=" + now + " delay=" + delay + " late=" + late);
+            }
+        }
+    }
+
+    @Test
+    void periodicTimersKeepTheirIntervalsWithinATenthAndShareFewerThanTenWakeUpsASecond() {
         long minute = 60_000 * MILLI;
         Set<Long> wakeUps = new HashSet<>();
         for (long interval : List.of(100 * MILLI, 200 * MILLI, 500 * MILLI, 1000 * MILLI)) {
             for (long start = 0; start < 50 * MILLI; start += 7 * MILLI) {
-                int runs = 0;
-                // Each repetition is scheduled only when its task has run.
-                for (long due = TicklessScheduler.due(start, interval, true, TICK);
-                        due <= minute;
-                        due = TicklessScheduler.due(due + 30 * MILLI, interval, true, TICK)) {
+                long due = TicklessScheduler.due(start, interval, true, TICK);
+                while (due <= minute) {
                     wakeUps.add(due);
-                    runs++;
+                    // Each repetition is scheduled only when its task has run.
+                    long next = TicklessScheduler.due(due + 5 * MILLI, interval, true, TICK);
+                    assertEquals(interval + interval / 10, next - due);
+                    due = next;
                 }
-                assertEquals(minute / interval, runs);
             }
         }
-        assertEquals(600, wakeUps.size());
+        assertEquals(545, wakeUps.size());
     }
 
     @Test

@@ -30,6 +30,8 @@ public final class MachineMemory {
             String[] fields = line.split(":", 3);
             if (fields[1].isEmpty()) {
                 lowest = Math.min(lowest, limit(mount, fields[2], "memory.max"));
+                // Above this limit, which is systemd's MemoryHigh, the kernel slows all processes of the group down.
+                lowest = Math.min(lowest, limit(mount, fields[2], "memory.high"));
             } else if (List.of(fields[1].split(",", -1)).contains("memory")) {
                 lowest = Math.min(lowest, limit(mount.resolve("memory"), fields[2], "memory.limit_in_bytes"));
             }

@@ -39,6 +39,18 @@ class MachineMemoryTest {
     }
 
     @Test
+    void theLowerOfTheHardLimitAndTheThrottlingLimitCounts() throws IOException {
+        write("proc/self/cgroup", "0::/spg99.service/main");
+        write("sys/fs/cgroup/spg99.service/main/memory.high", "max");
+        write("sys/fs/cgroup/spg99.service/memory.max", 6 * GIB);
+        write("sys/fs/cgroup/spg99.service/memory.high", 4 * GIB);
+        assertEquals(4 * GIB, MachineMemory.of(16 * GIB, root));
+
+        write("sys/fs/cgroup/spg99.service/memory.high", 8 * GIB);
+        assertEquals(6 * GIB, MachineMemory.of(16 * GIB, root));
+    }
+
+    @Test
     void aContainerWithCgroupV1HasItsLimitAtTheTop() throws IOException {
         write("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n0::/");
         write("sys/fs/cgroup/memory/memory.limit_in_bytes", 2 * GIB);

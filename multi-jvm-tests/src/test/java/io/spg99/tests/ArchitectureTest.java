@@ -1,8 +1,8 @@
 package io.spg99.tests;
 
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -137,12 +137,15 @@ class ArchitectureTest {
         }
     }
 
-    /** The class name of {@link Database} keeps it in one package with the state that its parts use. */
+    /** The class name of {@link Database} keeps these in one package with the state that its parts use. */
+    private static final DescribedPredicate<JavaClass> DATABASE_ACTOR = JavaClass.Predicates.type(Database.class)
+            .or(nameMatching(Database.class.getPackageName() + "\\.(DatabaseParts|CommandRouter(\\$\\d+)?)"));
+
     @ArchTest
     static final ArchRule packages_have_no_cycles = slices().matching("io.spg99.(*).(**)")
             .should()
             .beFreeOfCycles()
-            .ignoreDependency(equivalentTo(Database.class), ActorCode.DATABASE_PARTS);
+            .ignoreDependency(DATABASE_ACTOR, ActorCode.DATABASE_PARTS);
 
     /** The sub-packages of {@code lifecycle.database}. Each may use only those before it. */
     private static final List<String> DATABASE_LAYERS = List.of(
@@ -179,7 +182,7 @@ class ArchitectureTest {
     /** The parts may use the commands that are nested in it. */
     @ArchTest
     static final ArchRule the_parts_do_not_use_the_class_that_creates_them =
-            noClasses().that(ActorCode.DATABASE_PARTS).should().dependOnClassesThat(equivalentTo(Database.class));
+            noClasses().that(ActorCode.DATABASE_PARTS).should().dependOnClassesThat(DATABASE_ACTOR);
 
     @ArchTest
     static final ArchRule the_parts_of_the_database_actor_are_not_an_api = noClasses()
@@ -208,6 +211,7 @@ class ArchitectureTest {
                 .collect(Collectors.toSet());
         for (String part : List.of(
                 "Database",
+                "CommandRouter",
                 "Boot",
                 "Handoff",
                 "Expiry",

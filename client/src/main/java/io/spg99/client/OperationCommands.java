@@ -100,7 +100,7 @@ final class OperationCommands {
                 call,
                 what,
                 running,
-                () -> look(call, id.text(), running),
+                Watch.despiteOutages(() -> call.api().find(PATH + Api.path(id.text())), running),
                 now -> now.filter(operation -> operation.get("state").text().equals("running"))
                         .isEmpty());
     }
@@ -113,18 +113,6 @@ final class OperationCommands {
                     throw Failure.failed(what + ": " + operation.get("error").text());
                 });
         return ended;
-    }
-
-    /** The operation goes on while the API or its catalog is away. */
-    private static Optional<Json> look(Call call, String id, Json running) {
-        try {
-            return call.api().find(PATH + Api.path(id));
-        } catch (Failure e) {
-            if (e.isTemporary()) {
-                return Optional.of(running);
-            }
-            throw e;
-        }
     }
 
     /** Returns the sentences about what the operation would lose, each after a space. An earlier release names nothing. */

@@ -48,21 +48,9 @@ final class TableRestoreCommand {
                         call,
                         "the restore",
                         begun,
-                        () -> Optional.of(look(call, path, begun)),
+                        Watch.despiteOutages(() -> Optional.of(call.api().get(path)), begun),
                         now -> !now.orElseThrow().get("state").text().equals("running"))
                 .orElseThrow();
-    }
-
-    /** The restore goes on while the API or its catalog is away. */
-    private static Json look(Call call, String path, Json begun) {
-        try {
-            return call.api().get(path);
-        } catch (Failure e) {
-            if (e.isTemporary()) {
-                return begun;
-            }
-            throw e;
-        }
     }
 
     private static void print(Call call, Json result) {

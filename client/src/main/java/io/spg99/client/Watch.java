@@ -103,6 +103,20 @@ final class Watch {
         Optional<Json> now();
     }
 
+    /** An operation goes on while the API or its catalog is away, so it then counts as {@code running}. */
+    static Look despiteOutages(Look look, Json running) {
+        return () -> {
+            try {
+                return look.now();
+            } catch (Failure e) {
+                if (e.isTemporary()) {
+                    return Optional.of(running);
+                }
+                throw e;
+            }
+        };
+    }
+
     static Optional<Json> until(Call call, String what, Json first, Look look, Predicate<Optional<Json>> done) {
         Duration patience = call.patience();
         long end = System.nanoTime() + patience.toNanos();

@@ -2,6 +2,7 @@ package io.spg99.client.transfer.dump;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.function.IntFunction;
 
 /**
  * One SQL statement. The methods accept any index, and find no token beyond the ends.
@@ -77,7 +78,16 @@ public record Statement(long line, String text, List<Token> tokens) implements I
 
     /** Returns the name at this index, with its schema if one is written. */
     public String qualifiedName(int index) {
-        return value(index) + (has(index + 1, ".") ? "." + value(index + 2) : "");
+        return name(index, this::value);
+    }
+
+    /** Like {@link #qualifiedName}, but spelled as in the statement. */
+    public String writtenName(int index) {
+        return name(index, this::written);
+    }
+
+    private String name(int index, IntFunction<String> part) {
+        return part.apply(index) + (has(index + 1, ".") ? "." + part.apply(index + 2) : "");
     }
 
     /** PostgreSQL folds only ASCII letters. */

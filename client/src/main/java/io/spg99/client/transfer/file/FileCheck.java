@@ -76,7 +76,7 @@ final class FileCheck {
         int kind = statement.has(1, "OR REPLACE") ? 3 : 1;
         if (statement.has(kind, "FUNCTION") || statement.has(kind, "PROCEDURE")) {
             if (isForSuperusers(statement)) {
-                needingSuperuser.add("function " + name(statement, kind + 1));
+                needingSuperuser.add("function " + statement.writtenName(kind + 1));
             }
             // A body is checked only when it runs.
             return;
@@ -88,10 +88,10 @@ final class FileCheck {
         if (statement.has(1, "TABLE")
                 && (statement.contains("WITH OIDS")
                         || WITH_OIDS.matcher(statement.text()).find())) {
-            withOids.add(name(statement, 2));
+            withOids.add(statement.writtenName(2));
         }
         if (statement.has(1, "UNLOGGED TABLE")) {
-            unlogged.add(name(statement, 3));
+            unlogged.add(statement.writtenName(3));
         } else if (statement.has(1, "PUBLICATION") || statement.has(1, "SUBSCRIPTION")) {
             replication.add(statement.value(1) + " " + statement.value(2));
         } else if (statement.has(1, "CAST") && statement.contains("WITHOUT FUNCTION")) {
@@ -100,7 +100,7 @@ final class FileCheck {
         for (String words : ONLY_FOR_SUPERUSERS) {
             if (statement.has(1, words)) {
                 needingSuperuser.add(
-                        words.toLowerCase(Locale.ROOT) + " " + name(statement, 1 + words.split(" ", -1).length));
+                        words.toLowerCase(Locale.ROOT) + " " + statement.writtenName(1 + words.split(" ", -1).length));
             }
         }
     }
@@ -110,10 +110,6 @@ final class FileCheck {
         int language = function.indexOf("LANGUAGE");
         return (language > 0 && function.value(language + 1).matches("c|internal|pl\\w+u"))
                 || (function.contains("LEAKPROOF") && !function.contains("NOT LEAKPROOF"));
-    }
-
-    private static String name(Statement statement, int index) {
-        return statement.written(index) + (statement.has(index + 1, ".") ? "." + statement.written(index + 2) : "");
     }
 
     /** Returns the locale of the dumped database, as the dump spells it. */

@@ -26,9 +26,9 @@ public record SystemRecordCheck(ObjectStore bucket, SystemTimeline system, int r
         String original = system.recordKey(recovery);
         List<Damage> damage = new ArrayList<>();
         for (String key : List.of(original, original + SystemTimeline.COPY)) {
-            ObjectFormats.check(bucket, key, SystemTimeline::requireChecksum)
-                    .filter(problem -> key.equals(original) || !problem.equals(ObjectFormats.MISSING))
-                    .ifPresent(problem -> damage.add(Damage.of(key, Kind.SYSTEM_RECORD, problem, Effect.NONE)));
+            ObjectFormats.problem(bucket, key, SystemTimeline::requireChecksum)
+                    .filter(problem -> key.equals(original) || problem != ObjectFormats.Problem.ABSENT)
+                    .ifPresent(problem -> damage.add(Damage.of(key, Kind.SYSTEM_RECORD, problem.text(), Effect.NONE)));
         }
         return damage;
     }

@@ -63,6 +63,11 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
         return reservesProfiles ? need.whole() : need.atStart();
     }
 
+    /** Returns true if the server would not fit even on an empty node of that size. */
+    public boolean isTooLarge(Need need, long nodeSize) {
+        return atStart(need) > Room.limitOf(nodeSize);
+    }
+
     /** Returns the charge of a server that is expected to use, or does use, {@code bytes}. */
     long charge(Need need, long bytes) {
         return reservesProfiles ? need.whole() : bytes;

@@ -129,7 +129,7 @@ public final class MemoryLedger {
 
     /** Returns true if the server would not fit even on the empty node. */
     public synchronized boolean isTooSmallFor(Need need) {
-        return settings.atStart(need) > Room.limitOf(settings.size());
+        return settings.isTooLarge(need, settings.size());
     }
 
     /** Counts a wake that was given up for lack of room. */

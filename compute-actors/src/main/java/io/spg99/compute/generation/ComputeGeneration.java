@@ -240,7 +240,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         steps.ended(step);
         switch (result) {
             case StepResult.Done done -> onStepDone(step, done.took());
-            case StepResult.Failed failed -> onStepFailed(step, failed.reason());
+            case StepResult.Failed failed -> {
+                if (failed.lacksBuild()) {
+                    shutdown.onBuildMissing();
+                }
+                onStepFailed(step, failed.reason());
+            }
             case StepResult.Provisioned provisioned -> onProvisioned(provisioned);
             case StepResult.Launched launched -> startup.onLaunched(launched);
             case StepResult.Verified verified -> onVerified(verified.writer());

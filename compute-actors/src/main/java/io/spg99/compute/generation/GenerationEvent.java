@@ -224,6 +224,12 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param orderly true if the server shut down cleanly on request
      * @param reason  what happened, for {@code last_error} and the log; no secrets
+     * @param lacksBuild whether the node lacks the timeline's PostgreSQL build; an earlier release does not send it
      */
-    record Ended(int generation, boolean orderly, String reason) implements GenerationEvent {}
+    record Ended(int generation, boolean orderly, String reason, boolean lacksBuild) implements GenerationEvent {
+
+        public Ended(int generation, boolean orderly, String reason) {
+            this(generation, orderly, reason, false);
+        }
+    }
 }

@@ -133,7 +133,12 @@ public final class ReplicaServer {
     /** Lets a full node ask for this server's memory, unless {@code lastUsed} is empty. */
     public void offerMemory(Optional<Instant> lastUsed, Relief relief) {
         charge.serves(relief);
-        charge.lastUsed(lastUsed);
+        lastUsed(lastUsed);
+    }
+
+    /** Changes the time of an offer. */
+    public void lastUsed(Optional<Instant> when) {
+        charge.lastUsed(when);
     }
 
     /** Tells the node how much memory a started server uses. Blocks. */

@@ -59,10 +59,11 @@ public final class RoomHints {
 
     /** Returns the room that a server of this profile needs, if the other nodes have this node's settings. */
     public long atStart(Profile profile) {
-        return peers.memoryHere()
-                .map(MemoryLedger::settings)
-                .orElse(CapacitySettings.UNLIMITED)
-                .atStart(profile.need());
+        return settings().atStart(profile.need());
+    }
+
+    private CapacitySettings settings() {
+        return peers.memoryHere().map(MemoryLedger::settings).orElse(CapacitySettings.UNLIMITED);
     }
 
     /** Returns the node's size, but at most the profile's memory. A node that reports none counts as large enough. */
@@ -72,7 +73,9 @@ public final class RoomHints {
     }
 
     boolean isTooSmall(Optional<Address> node, Profile profile) {
-        return reported(node).filter(room -> atStart(profile) > room.limit()).isPresent();
+        return reported(node)
+                .filter(room -> settings().isTooLarge(profile.need(), room.size()))
+                .isPresent();
     }
 
     boolean isKeptHere(String databaseId) {

@@ -78,6 +78,7 @@ final class Shutdown {
     /** Whether a candidate continues where this generation ends. HandOver can precede or follow any cause. */
     private boolean hasSuccessor;
 
+    private boolean lacksBuild;
     private boolean endedSent;
 
     /** When SETTLE began, or when its progress was last reported. */
@@ -100,6 +101,10 @@ final class Shutdown {
 
     void begin(Cause why) {
         cause = Optional.of(why);
+    }
+
+    void onBuildMissing() {
+        lacksBuild = true;
     }
 
     /** Whether the owner has asked for the end, and nothing worse has happened since. */
@@ -304,7 +309,7 @@ final class Shutdown {
     private void sendEnded(boolean orderly, String reason) {
         endedSent = true;
         context.log().info("generation ended: orderly={} reason={}", orderly, reason);
-        context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason));
+        context.owner().tell(new GenerationEvent.Ended(spec.generation(), orderly, reason, lacksBuild));
     }
 
     private String reason() {

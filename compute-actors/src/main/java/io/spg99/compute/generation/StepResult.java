@@ -14,7 +14,7 @@ sealed interface StepResult {
     record Done(Duration took) implements StepResult {}
 
     /** The step has thrown an exception, or was interrupted. */
-    record Failed(String reason) implements StepResult {}
+    record Failed(String reason, boolean lacksBuild) implements StepResult {}
 
     record Provisioned(ServerProvisioner.Directory directory, Duration took) implements StepResult {}
 

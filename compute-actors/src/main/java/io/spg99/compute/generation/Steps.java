@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.StepEnded;
+import io.spg99.storage.postgres.MissingBuildException;
 import java.nio.file.FileSystemException;
 import java.time.Clock;
 import java.time.Duration;
@@ -41,8 +42,13 @@ final class Steps {
         running.put(step, started);
         context.pipeToSelf(
                 started.done(),
-                (result, failure) ->
-                        new StepEnded(step, result != null ? result : new StepResult.Failed(describe(failure))));
+                (result, failure) -> new StepEnded(
+                        step,
+                        result != null
+                                ? result
+                                : new StepResult.Failed(
+                                        describe(failure),
+                                        MissingBuildException.behind(failure).isPresent())));
         return started.done();
     }
 

@@ -166,6 +166,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
 
     private Behavior<Command> onStarted(WriterAddress started) {
         address = Optional.of(started);
+        server.offerMemory(Optional.empty(), () -> begin.owner().tell(new ReplicaEvent.SleepWanted(begin.id())));
         timers.startTimerWithFixedDelay(Poll.INSTANCE, POLL_INTERVAL);
         return onPoll();
     }
@@ -192,7 +193,7 @@ public final class Replica extends AbstractBehavior<Replica.Command> {
         forwardLog();
         Lsn position = replayed;
         if (address.isPresent()) {
-            server.offerMemory(renew.lastUsed(), () -> begin.owner().tell(new ReplicaEvent.SleepWanted(begin.id())));
+            server.lastUsed(renew.lastUsed());
             runUnlessRunning(Step.MAINTAIN, () -> {
                 server.measure();
                 server.renewHold();

@@ -205,6 +205,17 @@ public class GenerationMessagesTest {
                 readAs(new GenerationEvent.Logins(4, logins, LoginScope.ALL, 1), PreviousLogins.class));
     }
 
+    record PreviousEnded(int generation, boolean orderly, String reason) implements ComputeMessage {}
+
+    @Test
+    void givenAMissingBuild_thenThePreviousReleaseReadsTheEnd_andItsOwnEndsLackNoBuild() {
+        GenerationEvent.Ended ended = new GenerationEvent.Ended(4, false, "failed", true);
+        PreviousEnded previous = new PreviousEnded(4, false, "failed");
+        assertEquals(ended, readAs(ended, GenerationEvent.Ended.class));
+        assertEquals(previous, readAs(ended, PreviousEnded.class));
+        assertEquals(new GenerationEvent.Ended(4, false, "failed"), readAs(previous, GenerationEvent.Ended.class));
+    }
+
     private static <T> T readAs(ComputeMessage message, Class<T> type) {
         Serialization serialization = SerializationExtension.get(KIT.system());
         int serializer = serialization.findSerializerFor(message).identifier();

@@ -356,6 +356,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
                         draft.lastError = event.orderly() ? lastError : Optional.of(event.reason());
                         draft.past = event.orderly() ? past.map(Timelines::asleep) : past;
                     })
+                    .with(scaling().withoutFailure())
                     .measured(event.measures().orElse(Measures.NONE), event.lastUsed());
         }
 

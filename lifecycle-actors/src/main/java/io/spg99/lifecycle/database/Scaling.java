@@ -52,4 +52,9 @@ public record Scaling(
     Scaling failed(String reason) {
         return new Scaling(state, running, chosen, choice, candidate, preparing, Optional.of(reason));
     }
+
+    /** The end of a writer also ends a handoff that was waiting or has failed. */
+    Scaling withoutFailure() {
+        return new Scaling(state, running, chosen, choice, candidate, preparing, Optional.empty());
+    }
 }

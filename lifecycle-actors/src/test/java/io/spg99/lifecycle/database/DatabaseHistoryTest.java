@@ -48,6 +48,7 @@ import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
@@ -933,6 +934,18 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenARecoveredPlatformWithoutTheDatabasesBuild_whenTheSealFails_thenClientsLearnThat() {
+        World world = afterACrash(1);
+        world.demand();
+
+        histories.nextSeal().answer().completeExceptionally(new MissingBuildException("bundled"));
+
+        assertEquals(
+                "The operator must run 'spg99 postgres add'.",
+                world.expectPools(PoolsCommand.Refuse.class).answer().hint());
+    }
+
+    @Test
     void givenABranch_whenItsSealIsRefused_thenItIsDeleted() {
         World world = new World(KIT, histories.services(0));
         DatabaseSpec plain = Samples.spec(world.id);
@@ -951,6 +964,7 @@ class DatabaseHistoryTest {
         histories.nextSeal().answer().complete(new HistoryAnswer.SealRefused("the parent was deleted"));
 
         world.replies.expectMessageClass(DatabaseReply.Conflict.class);
+        world.catalog.awaitOperation(Kind.BRANCH, State.FAILED);
         world.expectWritten(DatabaseEvent.DatabaseDeleted.class);
         assertEquals(1, world.store.deleted.get());
     }

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntConsumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -469,11 +470,25 @@ class DatabaseTest {
         assertEquals(6, world.catalog.views.getLast().generation());
     }
 
+    @Test
+    void givenANodeWithoutTheBuild_whenTheLastAttemptFails_thenClientsAreToldThatCause() {
+        world.create();
+        world.demand();
+        failFiveTimes(2, generation -> world.say(new GenerationEvent.Ended(generation, false, "step failed", true)));
+        assertEquals(
+                "database \"app\" cannot be started, because the PostgreSQL build bundled is not installed",
+                world.expectPools(PoolsCommand.Refuse.class).answer().message());
+    }
+
     private void failFiveTimes(int first) {
+        failFiveTimes(first, generation -> world.ended(generation, "disk is full"));
+    }
+
+    private void failFiveTimes(int first, IntConsumer fail) {
         for (int attempt = 0; attempt < 5; attempt++) {
             int generation = first + attempt;
             world.prepared(world.expectPrepare(generation));
-            world.ended(generation, "disk is full");
+            fail.accept(generation);
             world.expectRelease(generation);
             if (attempt < 4) {
                 assertEquals(

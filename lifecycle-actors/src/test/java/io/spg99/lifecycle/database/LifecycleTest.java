@@ -195,6 +195,21 @@ class LifecycleTest {
     }
 
     @Test
+    void theEndOfAWriterClearsTheReasonWhyAHandoffWaited() {
+        DatabaseState preparing = DatabaseState.transition(
+                in(Lifecycle.READY), new DatabaseEvent.HandoffStarted(3, Profile.L3, Samples.AT));
+        Existing waiting = (Existing) DatabaseState.transition(
+                preparing, new DatabaseEvent.HandoffPostponed("a long transaction", Samples.AT));
+        assertEquals(Optional.of("a long transaction"), waiting.scaling().failure());
+
+        Existing ended = (Existing) DatabaseState.transition(
+                waiting,
+                new DatabaseEvent.GenerationEnded(2, false, "killed", Optional.empty(), Optional.empty(), Samples.AT));
+
+        assertEquals(Optional.empty(), ended.scaling().failure());
+    }
+
+    @Test
     void givenLogicalReplicationWithoutAReadyWriter_whenItIsTurnedOff_thenTheNextWriterIsConfigured() {
         DatabaseState ready = DatabaseState.transition(
                 in(Lifecycle.BOOTING),

@@ -186,6 +186,7 @@ class ShardedDatabasesTest {
                 new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 5, actor),
                 new HistoryAnswer.Working(),
                 new HistoryAnswer.Failed("no bucket"),
+                new HistoryAnswer.Failed("no build", Optional.of("17-vector")),
                 new HistoryAnswer.Archived(),
                 new HistoryAnswer.SealMade(new Sealed("image", Samples.BASE, lsn, at, List.of("gid"), 7)),
                 new HistoryAnswer.SealRefused("no"),

@@ -1,17 +1,28 @@
 package io.spg99.storage.postgres;
 
 import java.io.IOException;
+import java.util.Optional;
 
 /** This machine lacks the PostgreSQL build that a timeline runs on. The message is for users. */
 public final class MissingBuildException extends IOException {
 
+    private final String build;
+
     public MissingBuildException(String build) {
         super(cause(build)
                 + ": the operator must run 'spg99 postgres add' on each node with the role compute or pageserver");
+        this.build = build;
     }
 
     /** Returns the words with which the message begins. */
     public static String cause(String build) {
         return "the PostgreSQL build " + build + " is not installed";
+    }
+
+    /** Returns the build whose absence has caused a failure, directly or not. */
+    public static Optional<String> behind(Throwable failure) {
+        return failure instanceof MissingBuildException missing
+                ? Optional.of(missing.build)
+                : Optional.ofNullable(failure.getCause()).flatMap(MissingBuildException::behind);
     }
 }

@@ -13,8 +13,17 @@ public sealed interface HistoryAnswer extends StorageMessage {
     /** The work goes on. The same request waits for it again. */
     record Working() implements HistoryAnswer {}
 
-    /** A later request may succeed. */
-    record Failed(String reason) implements HistoryAnswer {}
+    /**
+     * A later request may succeed.
+     *
+     * @param missingBuild the PostgreSQL build that the Pageserver lacks; an earlier release does not send it
+     */
+    record Failed(String reason, Optional<String> missingBuild) implements HistoryAnswer {
+
+        public Failed(String reason) {
+            this(reason, Optional.empty());
+        }
+    }
 
     record Archived() implements HistoryAnswer {}
 

@@ -2,6 +2,7 @@ package io.spg99.storage.history;
 
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
@@ -38,6 +39,12 @@ public final class HistoryClient implements TimelineHistories {
 
     private static final Duration SILENCE = ANSWER_TIME.multipliedBy(3);
     private static final String SILENT = "the Pageserver has not answered for " + SILENCE.toSeconds() + " s";
+
+    private static final class SilenceException extends IOException {
+        SilenceException() {
+            super(SILENT);
+        }
+    }
 
     /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
     private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
@@ -115,7 +122,7 @@ public final class HistoryClient implements TimelineHistories {
 
     /** A Pageserver of format 3 drops the request, because it cannot read it. */
     private static Throwable withUpgradeHint(Throwable failure) {
-        return failure.getCause() instanceof IOException cause && SILENT.equals(cause.getMessage())
+        return failure.getCause() instanceof SilenceException
                 ? new IOException(SILENT + ": check that it runs, and that it was upgraded")
                 : failure;
     }
@@ -127,10 +134,12 @@ public final class HistoryClient implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
         }
         return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
-                .exceptionally(failure -> new HistoryAnswer.Failed(SILENT))
+                .exceptionallyCompose(failure -> CompletableFuture.failedStage(new SilenceException()))
                 .thenCompose(answer -> {
                     if (answer instanceof HistoryAnswer.Failed failed) {
-                        return CompletableFuture.failedStage(new IOException(failed.reason()));
+                        return CompletableFuture.failedStage(failed.missingBuild()
+                                .<IOException>map(MissingBuildException::new)
+                                .orElseGet(() -> new IOException(failed.reason())));
                     }
                     return answer instanceof HistoryAnswer.Working
                             ? ask(timeline, expected, command)

@@ -73,10 +73,7 @@ final class Confirmations {
     void onHeard(Heard heard) {
         heard.positions().forEach(protocol::onReply);
         QuorumCommand.Confirm request = heard.request();
-        // A later generation may have commits of its own.
-        boolean superseded =
-                heard.positions().stream().anyMatch(position -> position.promised() > request.generation());
-        Optional<QuorumEvent.Advanced> known = superseded ? Optional.empty() : protocol.position(request.generation());
+        Optional<QuorumEvent.Advanced> known = protocol.position(request.generation());
         Optional<Lsn> wanted = heard.wanted().or(() -> coveringAllCommits(heard.positions(), request.generation()));
         if (known.isEmpty() || wanted.isEmpty()) {
             request.replyTo().tell(Optional.empty());

@@ -64,6 +64,10 @@ public final class QuorumProtocol {
     private final PromisePhase promising;
     private final EstablishPhase establishing;
     private final FollowPhase following;
+
+    /** The phases ignore positions while they have no writer, but {@link #position} must not. */
+    private int highestReportedPromise;
+
     private final DeletePhase deleting;
 
     /**
@@ -196,6 +200,10 @@ public final class QuorumProtocol {
     // ---- replies of the acceptors
 
     public void onReply(SafekeeperReply reply) {
+        if (reply instanceof SafekeeperReply.Position position
+                && reply.timeline().equals(proposer.timeline)) {
+            highestReportedPromise = Math.max(highestReportedPromise, position.promised());
+        }
         if (reply.timeline().equals(proposer.timeline) && proposer.learnStore(reply.safekeeper())) {
             onReplyOfSeat(reply.ofSeat());
             if (proposer.polls.isIdle() && !isQuiet(safekeepers.reachable())) {
@@ -244,7 +252,8 @@ public final class QuorumProtocol {
 
     /** Returns the quorum position as it was last heard, if generation {@code followed} is prepared or followed. */
     Optional<QuorumEvent.Advanced> position(int followed) {
-        return following.position(followed);
+        // A later generation may have commits of its own.
+        return highestReportedPromise > followed ? Optional.empty() : following.position(followed);
     }
 
     /** Returns true if a Safekeeper was replaced while the current writer was followed. */

@@ -8,6 +8,7 @@ import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
@@ -168,10 +169,10 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         if (cause instanceof IOException) {
-            return new HistoryAnswer.Failed(String.valueOf(cause.getMessage()));
+            return new HistoryAnswer.Failed(String.valueOf(cause.getMessage()), MissingBuildException.behind(cause));
         }
         LOG.error("the history service has failed unexpectedly", cause);
-        return new HistoryAnswer.Failed(cause.toString());
+        return new HistoryAnswer.Failed(cause.toString(), MissingBuildException.behind(cause));
     }
 
     private HistoryAnswer archive(HistoryCommand.Archive archive) throws IOException {

@@ -16,6 +16,15 @@ public final class ObjectFormats {
 
     private ObjectFormats() {}
 
+    public enum Problem {
+        ABSENT,
+        DAMAGED;
+
+        public String text() {
+            return this == ABSENT ? MISSING : "its length or its checksum is wrong";
+        }
+    }
+
     /** Throws if the bytes are not what was written. */
     @FunctionalInterface
     public interface Format {
@@ -39,19 +48,23 @@ public final class ObjectFormats {
         }
     };
 
-    /** A failure to read the object is thrown, because it says nothing about the object. */
     public static Optional<String> check(ObjectStore objects, String key, Format format) throws IOException {
+        return problem(objects, key, format).map(Problem::text);
+    }
+
+    /** A failure to read the object is thrown, because it says nothing about the object. */
+    public static Optional<Problem> problem(ObjectStore objects, String key, Format format) throws IOException {
         byte[] bytes;
         try (InputStream in = objects.open(key)) {
             bytes = in.readAllBytes();
         } catch (FileNotFoundException e) {
-            return Optional.of(MISSING);
+            return Optional.of(Problem.ABSENT);
         }
         try {
             format.decode(key, bytes);
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of("its length or its checksum is wrong");
+            return Optional.of(Problem.DAMAGED);
         }
     }
 

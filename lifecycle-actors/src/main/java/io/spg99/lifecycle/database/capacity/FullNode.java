@@ -65,10 +65,14 @@ public final class FullNode {
 
     /** Tells the writer's node when the database was last used, if that has changed. */
     public void reportUse(Existing database) {
+        currentUse(database).filter(now -> !told.equals(Optional.of(now))).ifPresent(this::tell);
+    }
+
+    private Optional<Told> currentUse(Existing database) {
         int generation = database.generation();
         if (database.lifecycle() != Lifecycle.READY
                 || !actor.services().relocation().countsMemory(actor.id(), generation)) {
-            return;
+            return Optional.empty();
         }
         if (told.filter(last -> last.generation() == generation).isEmpty()) {
             servingSince = actor.now();
@@ -76,11 +80,12 @@ public final class FullNode {
         boolean staysAwake = database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed();
         // The client that has woken the database may have asked long before it could begin.
         Instant used = demand.lastUsed().filter(servingSince::isBefore).orElse(servingSince);
-        Told now = new Told(generation, staysAwake ? Optional.empty() : Optional.of(used));
-        if (!told.equals(Optional.of(now))) {
-            told = Optional.of(now);
-            computes.tellWriter(new GenerationCommand.LastUsed(now.lastUsed()));
-        }
+        return Optional.of(new Told(generation, staysAwake ? Optional.empty() : Optional.of(used)));
+    }
+
+    private void tell(Told use) {
+        told = Optional.of(use);
+        computes.tellWriter(new GenerationCommand.LastUsed(use.lastUsed()));
     }
 
     /** Only the pools know whether a client is busy at this moment. */
@@ -92,8 +97,7 @@ public final class FullNode {
 
     /** The node takes a writer that has not stopped for one in use, so it must hear the time of the last use again. */
     public void onReplicasEnded(Existing database) {
-        told = told.map(last -> new Told(last.generation(), Optional.empty()));
-        reportUse(database);
+        currentUse(database).ifPresent(this::tell);
     }
 
     public Step.Go onIdle(Existing database, Idle idle) {

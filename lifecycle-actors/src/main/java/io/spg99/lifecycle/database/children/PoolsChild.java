@@ -143,15 +143,12 @@ public final class PoolsChild {
      * Refuses all clients until the pools are told to admit them again. They are told the cause only if it is a missing
      * build, because other causes can name the platform's files and addresses.
      */
-    public void refuseAfterFailedWake(Existing database) {
+    public void refuseAfterFailedWake(Existing database, boolean lacksBuild) {
         spawnIfAbsent(database);
-        String missing =
-                MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
-        boolean lacksBuild = database.lastError().orElse("").contains(missing);
         tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
                 "58000",
                 "database \"" + database.spec().name() + "\" cannot be started"
-                        + (lacksBuild ? ", because " + missing : ""),
+                        + (lacksBuild ? ", because " + missingBuild(database) : ""),
                 "Try again in " + actor.timings().errorPause().toSeconds()
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }
@@ -178,13 +175,13 @@ public final class PoolsChild {
                 "The database's last_error, which 'spg99 db show' prints, has the cause.")));
     }
 
-    /** Like {@link #refuseUnrecoverable}, if a missing build is why the seal of a recovery has failed. */
-    public void refuseIfBuildIsMissing(Existing database, String failure) {
-        String missing =
-                MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
-        if (failure.contains(missing)) {
-            refuseUntilRepaired(database, missing, "run 'spg99 postgres add'");
-        }
+    /** Like {@link #refuseUnrecoverable}, when a missing build is why the seal of a recovery has failed. */
+    public void refuseWithoutBuild(Existing database) {
+        refuseUntilRepaired(database, missingBuild(database), "run 'spg99 postgres add'");
+    }
+
+    private String missingBuild(Existing database) {
+        return MissingBuildException.cause(actor.services().timelines().buildOf(database.made()));
     }
 
     /** Refuses all clients of a recovered database until the pools are told to admit them again. */

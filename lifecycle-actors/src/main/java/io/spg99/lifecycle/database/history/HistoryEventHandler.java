@@ -33,7 +33,7 @@ public final class HistoryEventHandler {
         this.archiving = archiving;
         this.restoration = restoration;
         this.expiry = expiry;
-        this.points = new RestorePoints(actor);
+        this.points = new RestorePoints(actor, restoration.operations());
     }
 
     /** Lets the parts look at the state after the current message. */

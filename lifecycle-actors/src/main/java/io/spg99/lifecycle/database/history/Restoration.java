@@ -13,12 +13,14 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
+import io.spg99.lifecycle.database.history.RestoreStage.Trigger;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.status.CatalogProjection;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
+import io.spg99.lifecycle.database.status.OperationTracker;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -31,6 +33,7 @@ import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
@@ -52,8 +55,8 @@ import org.apache.pekko.actor.typed.ActorRef;
  * </pre>
  *
  * The promises keep an old writer that still runs somewhere from acknowledging a commit. A recovery has no writer and
- * no Safekeepers to ask, so it goes from the seal to {@code TimelineReplaced}. Only the two ends are persisted: an actor
- * that recovers asks for the seal again, and gets the same result.
+ * no Safekeepers to ask, so it goes from the seal to {@code TimelineReplaced}. Only the two ends are persisted, and not
+ * the {@link RestoreStage}: an actor that recovers asks for the seal again, and gets the same result.
  *
  * <p>A move must keep every commit, so it ends the writer first and seals the complete archive. No writer starts from
  * {@code RestoreStarted} until the move has ended. Only a move out of a lost Safekeeper group seals without their promises.
@@ -77,22 +80,6 @@ public final class Restoration {
 
     private static final int MOST_ATTEMPTS = 8;
 
-    private sealed interface Stage {}
-
-    /** No seal is running. If one is needed, it begins when {@link Timer#RESTORE_PAUSE} is over. */
-    private record Idle() implements Stage {}
-
-    /** A move finds out whether its build and the bucket are there, before it disturbs any client. */
-    private record Checking(TimelineId timeline) implements Stage {}
-
-    /** A move ends the writer before its seal. See {@link Switching} for {@code frozen}. */
-    private record Quiescing(boolean frozen) implements Stage {}
-
-    private record Sealing(TimelineId timeline) implements Stage {}
-
-    /** @param frozen the pools were told to hold new transactions back */
-    private record Switching(SealResult.Made made, boolean frozen) implements Stage {}
-
     private final DatabaseContext actor;
     private final PoolsChild pools;
     private final StorageProgress storage;
@@ -103,7 +90,14 @@ public final class Restoration {
     private final CatalogProjection projection;
     private final RestoreChecks checks;
 
-    private Stage stage = new Idle();
+    private RestoreStage stage = RestoreStage.IDLE;
+
+    /** The timeline of the last check or seal. An answer about another one is stale. */
+    private Optional<TimelineId> awaited = Optional.empty();
+
+    /** Present while the stage is switching. */
+    private Optional<SealResult.Made> seal = Optional.empty();
+
     private int failures;
 
     /** A move has ended a writer, so the database wakes again afterwards, also without a client. */
@@ -134,11 +128,25 @@ public final class Restoration {
         this.checks = new RestoreChecks(actor, storage);
     }
 
+    /** This is the only place that assigns {@link #stage}. */
+    private void advance(Trigger trigger) {
+        stage = stage.after(trigger);
+        seal = seal.filter(made -> stage.isSwitching());
+    }
+
+    private boolean awaits(RestoreStage expected, TimelineId timeline) {
+        return stage == expected && awaited.equals(Optional.of(timeline));
+    }
+
     /** Returns true while no writer may start on the current timeline. */
     public boolean holdsWakes(Existing database) {
-        return stage instanceof Switching
+        return stage.isSwitching()
                 || running(database).filter(Moves::isMove).isPresent()
                 || TimelineFacts.needsRecovery(database, actor.services());
+    }
+
+    OperationTracker operations() {
+        return status.operations();
     }
 
     /** Returns the restore or move that is in progress. */
@@ -188,8 +196,7 @@ public final class Restoration {
 
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
     private void noteLosses(Existing database) {
-        List<String> logins =
-                stage instanceof Switching switching ? switching.made().missingLogins() : List.of();
+        List<String> logins = seal.map(SealResult.Made::missingLogins).orElse(List.of());
         status.operations()
                 .setLosses(checks.check(
                                 database,
@@ -234,14 +241,14 @@ public final class Restoration {
         }
         boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
         return switch (stage) {
-            case Idle idle ->
+            case IDLE ->
                 paused
                         ? Step.NOTHING
                         : Step.act(() -> request(database).ifPresent(request -> begin(database, request)));
-            case Checking checking -> Step.NOTHING;
-            case Quiescing quiescing -> paused && !database.isAsleep() ? Step.NOTHING : quiesce(database, quiescing);
-            case Sealing sealing -> Step.NOTHING;
-            case Switching switching -> paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, switching);
+            case CHECKING, SEALING -> Step.NOTHING;
+            case QUIESCING, QUIESCING_FROZEN -> paused && !database.isAsleep() ? Step.NOTHING : quiesce(database);
+            case SWITCHING, SWITCHING_FROZEN ->
+                paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, seal.orElseThrow());
         };
     }
 
@@ -251,7 +258,8 @@ public final class Restoration {
         } else if (running(database).filter(Moves::isMove).isEmpty()) {
             seal(database, request);
         } else {
-            stage = new Checking(request.timeline());
+            advance(Trigger.CHECK);
+            awaited = Optional.of(request.timeline());
             actor.pipe(
                     () -> MoveProbe.facts(
                             actor, database, request.build(), failures == 0 ? extensions : Optional.empty()),
@@ -262,7 +270,7 @@ public final class Restoration {
     // ---- before the seal of a move ------------------------------------------------------------------------------
 
     Step.Go onMoveProbed(Existing database, HistoryEvent.MoveProbed probed) {
-        if (!stage.equals(new Checking(probed.timeline()))) {
+        if (!awaits(RestoreStage.CHECKING, probed.timeline())) {
             return actor.ignoreStale(probed);
         }
         if (!(probed.outcome() instanceof Outcome.Ok<List<Fact>> facts)) {
@@ -275,16 +283,15 @@ public final class Restoration {
     }
 
     private void startQuiescing(Existing database) {
-        stage = new Quiescing(false);
+        advance(Trigger.QUIESCE);
         wakesAfterwards |= database.lifecycle() == Lifecycle.READY;
         actor.timers().start(Timer.RESTORE_DEADLINE, leavesLostGroup(database) ? LOST_GROUP_WAIT : SWITCH_LIMIT);
         actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
     }
 
-    private Step.Go quiesce(Existing database, Quiescing quiescing) {
+    private Step.Go quiesce(Existing database) {
         if (database.lifecycle() != Lifecycle.CREATING && !archiving.isComplete(database)) {
-            return endWriter(
-                    database, quiescing.frozen(), new Quiescing(true), leavesLostGroup(database) ? DRAIN : MOVE_DRAIN);
+            return endWriter(database, leavesLostGroup(database) ? DRAIN : MOVE_DRAIN);
         }
         return sealMove(database);
     }
@@ -310,7 +317,8 @@ public final class Restoration {
                         || groupMove(database).isPresent()
                 ? Optional.empty()
                 : Optional.of(database.spec().databaseId());
-        stage = new Sealing(request.timeline());
+        advance(Trigger.SEAL);
+        awaited = Optional.of(request.timeline());
         actor.pipe(
                 () -> Seals.keepingOwnPasswords(actor, request)
                         .thenCompose(complete -> Seals.make(actor, complete, loginsOf))
@@ -322,11 +330,17 @@ public final class Restoration {
     }
 
     Step.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
-        if (!stage.equals(new Sealing(ended.timeline()))) {
+        if (!awaits(RestoreStage.SEALING, ended.timeline())) {
             return actor.ignoreStale(ended);
         }
         return switch (ended.outcome()) {
-            case Outcome.Failed<SealResult> failed -> onSealFailed(database, failed.reason(), false);
+            case Outcome.Failed<SealResult> failed -> {
+                if (failed.isCausedBy(MissingBuildException.class)
+                        && TimelineFacts.needsRecovery(database, actor.services())) {
+                    pools.refuseWithoutBuild(database);
+                }
+                yield onSealFailed(database, failed.reason(), false);
+            }
             case Outcome.Ok<SealResult> ok ->
                 switch (ok.value()) {
                     case SealResult.Refused refused -> onSealFailed(database, refused.reason(), true);
@@ -340,7 +354,8 @@ public final class Restoration {
             return fail(database, "the Pageserver has an older version: finish the upgrade first");
         }
         return Step.act(() -> {
-            stage = new Switching(made, false);
+            advance(Trigger.SEALED);
+            seal = Optional.of(made);
             noteLosses(database);
             actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
         });
@@ -359,16 +374,14 @@ public final class Restoration {
         if (!recovery && (refused || failures >= MOST_ATTEMPTS)) {
             return fail(database, reason);
         }
-        stage = new Idle();
+        advance(Trigger.RETRY);
         status.setRestoreTrouble(
                 Optional.of((recovery ? "cannot recover the database: " : "the restore is delayed: ") + reason));
         projection.project(database);
         if (refused) {
             pools.refuseUnrecoverable(database);
         }
-        if (recovery) {
-            pools.refuseIfBuildIsMissing(database, reason);
-        }
+
         Duration pause =
                 refused ? actor.timings().errorPause() : actor.timings().backOff(failures);
         return Step.act(() -> actor.timers().start(Timer.RESTORE_PAUSE, pause));
@@ -376,8 +389,7 @@ public final class Restoration {
 
     // ---- the switch ---------------------------------------------------------------------------------------------
 
-    private Step.Go switchOver(Existing database, Switching switching) {
-        SealResult.Made made = switching.made();
+    private Step.Go switchOver(Existing database, SealResult.Made made) {
         Sealed sealed = made.sealed();
         if (TimelineFacts.needsRecovery(database, actor.services()) || leavesLostGroup(database)) {
             return replace(
@@ -389,13 +401,15 @@ public final class Restoration {
                     : SealPlans.replacement(database.spec(), running(database).map(Copy::source), made);
             return replace(database, sealed, replacement, Window.archivedEnd(database, storage.known(database)));
         }
-        return endWriter(database, switching.frozen(), new Switching(switching.made(), true), DRAIN);
+        return endWriter(database, DRAIN);
     }
 
-    /** @param whileFrozen the stage in which running transactions finish */
-    private Step.Go endWriter(Existing database, boolean frozen, Stage whileFrozen, Duration drain) {
-        if (!frozen && stopping.canDrain(database) && !database.scaleState().hasCandidate()) {
-            stage = whileFrozen;
+    /** @param drain the time in which running transactions may finish */
+    private Step.Go endWriter(Existing database, Duration drain) {
+        if (!stage.isFrozen()
+                && stopping.canDrain(database)
+                && !database.scaleState().hasCandidate()) {
+            advance(Trigger.FREEZE);
             pools.freeze(database, SWITCH_LIMIT);
             actor.timers().start(Timer.RESTORE_PAUSE, drain);
             return Step.NOTHING;
@@ -405,9 +419,7 @@ public final class Restoration {
 
     /** Returns true if the pools' next report on a freeze is for the restore. */
     public boolean isDraining(Existing database) {
-        boolean frozen =
-                (stage instanceof Switching switching && switching.frozen()) || stage.equals(new Quiescing(true));
-        return frozen
+        return stage.isFrozen()
                 && database.lifecycle() == Lifecycle.READY
                 && !database.scaleState().frozen();
     }
@@ -419,7 +431,7 @@ public final class Restoration {
     private Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
         noteLosses(database);
         return timelineSwitch.replace(database, sealed, replacement, formerEnd).andThen(state -> {
-            end();
+            end(Trigger.REPLACED);
             wakeAgain();
         });
     }
@@ -431,8 +443,8 @@ public final class Restoration {
         }
     }
 
-    private void end() {
-        stage = new Idle();
+    private void end(Trigger how) {
+        advance(how);
         status.setRestoreTrouble(Optional.empty());
         actor.timers().cancel(Timer.RESTORE_PAUSE);
         actor.timers().cancel(Timer.RESTORE_DEADLINE);
@@ -441,11 +453,10 @@ public final class Restoration {
     // ---- a restore that fails -----------------------------------------------------------------------------------
 
     Step.Go onDeadline(Existing database) {
-        if (!(stage instanceof Switching || stage instanceof Quiescing)
-                || TimelineFacts.needsRecovery(database, actor.services())) {
+        if (!(stage.isSwitching() || stage.isQuiescing()) || TimelineFacts.needsRecovery(database, actor.services())) {
             return actor.ignoreStale(Timer.RESTORE_DEADLINE);
         }
-        if (stage instanceof Quiescing && leavesLostGroup(database)) {
+        if (stage.isQuiescing() && leavesLostGroup(database)) {
             return database.isAsleep() && !archiving.isCompleting()
                     ? sealMove(database)
                     : Step.act(() -> actor.timers().start(Timer.RESTORE_DEADLINE, LOST_GROUP_WAIT));
@@ -461,7 +472,7 @@ public final class Restoration {
      */
     private Step.Go fail(Existing database, String cause) {
         boolean heldWakes = holdsWakes(database);
-        end();
+        end(Trigger.GIVE_UP);
         String what =
                 running(database).map(from -> Moves.describe(database, from)).orElse("restore");
         String reason = "the " + what + " has failed, and the database is unchanged: " + cause;

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.database.message.Timer;
+import io.spg99.lifecycle.database.status.OperationTracker;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.model.PointRequest;
@@ -47,13 +48,15 @@ final class RestorePoints {
     private static final Duration COST_LIMIT = Duration.ofSeconds(4);
 
     private final DatabaseContext actor;
+    private final OperationTracker operations;
     private final Map<TimelineId, ActorRef<HistoryReply>> creators = new HashMap<>();
 
     private boolean sealing;
     private int failures;
 
-    RestorePoints(DatabaseContext actor) {
+    RestorePoints(DatabaseContext actor, OperationTracker operations) {
         this.actor = actor;
+        this.operations = operations;
     }
 
     Step.Go onRequest(Existing database, PointRequest request, ActorRef<HistoryReply> replyTo) {
@@ -193,6 +196,7 @@ final class RestorePoints {
 
     private Step.Go giveUp(RestorePoint point, String reason) {
         actor.log().warn("cannot create a restore point: name={} reason={}", point.name(), reason);
+        operations.markFailed(point.timelineId());
         return remove(point, RestorePoint.CANNOT_BE_CREATED + reason);
     }
 

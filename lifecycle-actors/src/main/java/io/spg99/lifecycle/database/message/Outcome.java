@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.message;
 
 import io.spg99.storage.quorum.QuorumReply;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -12,7 +13,16 @@ public sealed interface Outcome<T> {
 
     record Ok<T>(T value) implements Outcome<T> {}
 
-    record Failed<T>(String reason) implements Outcome<T> {}
+    record Failed<T>(String reason, Optional<Throwable> cause) implements Outcome<T> {
+
+        public Failed(String reason) {
+            this(reason, Optional.empty());
+        }
+
+        public boolean isCausedBy(Class<? extends Throwable> type) {
+            return cause.filter(type::isInstance).isPresent();
+        }
+    }
 
     /** Describes a failure, or an answer that the caller did not expect. */
     static String why(Outcome<?> outcome) {
@@ -42,6 +52,6 @@ public sealed interface Outcome<T> {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         String message = cause == null ? null : cause.getMessage();
-        return new Failed<>(message == null ? "no answer: " + cause : message);
+        return new Failed<>(message == null ? "no answer: " + cause : message, Optional.ofNullable(cause));
     }
 }

@@ -172,6 +172,7 @@ public final class Creation {
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof SealResult.Refused refused) {
             String reason = DatabaseChange.BRANCH_FAILED + refused.reason();
             answerCallers(new DatabaseReply.Conflict(reason));
+            status.operations().markFailed(database.spec().databaseId());
             return abandon.apply(reason);
         }
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof QuorumReply.Created) {

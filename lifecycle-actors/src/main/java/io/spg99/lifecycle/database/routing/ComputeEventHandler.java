@@ -184,8 +184,7 @@ public final class ComputeEventHandler {
         actor.timers().cancel(Timer.KILL_DEADLINE);
         quorum.tell(new QuorumCommand.Release(ended.generation()));
         return switch (database.lifecycle()) {
-            case BOOTING ->
-                roomWait.onEnded(database).orElseGet(() -> failover.onEndedWhileBooting(database, ended.reason()));
+            case BOOTING -> roomWait.onEnded(database).orElseGet(() -> failover.onEndedWhileBooting(database, ended));
             case READY -> failover.onEndedWhileReady(database, ended);
             case STOPPING ->
                 Step.go(

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database.status;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
-import io.spg99.lifecycle.database.ScaleState;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
@@ -59,10 +58,7 @@ record LiveStatus(
                 database.scaling().preparing(),
                 database.scaleState().name(),
                 database.scaleState().frozen(),
-                // A sleep ends a handoff that was waiting.
-                database.scaling()
-                        .failure()
-                        .filter(reason -> !database.isAsleep() || database.scaleState() == ScaleState.FAILED),
+                database.scaling().failure(),
                 IdleTimeout.format(tunables.idleTimeout()),
                 tunables.autoscale(),
                 tunables.minProfile(),

@@ -4,13 +4,11 @@ import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
-import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.OperationReport;
-import io.spg99.lifecycle.model.RestorePoint;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -34,6 +32,9 @@ public final class OperationTracker {
     private final Map<String, LongOperation> running = new HashMap<>();
     private final SequencedMap<String, LongOperation> unreported = new LinkedHashMap<>();
 
+    /** The running operations that are being given up. The events that end them would otherwise mean a cancellation. */
+    private final Set<String> failing = new HashSet<>();
+
     /** The running or last branch, restore, move or recovery. */
     private Optional<LongOperation> ofTimeline = Optional.empty();
 
@@ -54,7 +55,7 @@ public final class OperationTracker {
         ended.removeAll(advance(after));
         for (String id : ended) {
             LongOperation operation = Objects.requireNonNull(running.remove(id));
-            State outcome = outcome(operation, after, events, reason);
+            State outcome = failing.remove(id) ? State.FAILED : outcome(operation, after, events);
             String error = after.lifecycle() == Lifecycle.DELETING && outcome == State.CANCELLED
                     ? "the database was deleted"
                     : reason;
@@ -75,17 +76,15 @@ public final class OperationTracker {
         return all.stream().map(LongOperation::id).toList();
     }
 
-    private static State outcome(LongOperation operation, Existing after, List<DatabaseEvent> events, String reason) {
+    private static State outcome(LongOperation operation, Existing after, List<DatabaseEvent> events) {
         if (after.lifecycle() == Lifecycle.DELETING) {
-            return operation.kind() == Kind.BRANCH && reason.startsWith(DatabaseChange.BRANCH_FAILED)
-                    ? State.FAILED
-                    : State.CANCELLED;
+            return State.CANCELLED;
         }
         if (StateOperations.ended(after).succeeded().contains(operation.id())) {
             return State.SUCCEEDED;
         }
         if (operation.kind() == Kind.RESTORE_POINT) {
-            return reason.contains(RestorePoint.CANNOT_BE_CREATED) ? State.FAILED : State.CANCELLED;
+            return State.CANCELLED;
         }
         // A handoff is abandoned if it is no longer wanted or is tried again, and a stop makes it needless.
         return events.stream()
@@ -93,6 +92,13 @@ public final class OperationTracker {
                                 || event instanceof DatabaseEvent.StoppingStarted)
                 ? State.CANCELLED
                 : State.FAILED;
+    }
+
+    /** Says that the next events end this branch or restore point because it has failed. */
+    public void markFailed(String operationId) {
+        if (running.containsKey(operationId)) {
+            failing.add(operationId);
+        }
     }
 
     public Optional<LongOperation> ofTimeline() {

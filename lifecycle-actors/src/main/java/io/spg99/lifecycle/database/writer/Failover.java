@@ -51,12 +51,13 @@ public final class Failover {
     }
 
     /** Tries again after a back-off, unless a stop was waiting for this start or too many attempts have failed. */
-    public Step.Go onEndedWhileBooting(Existing database, String reason) {
-        return stopping.cancelBootIfDeferred(database).orElseGet(() -> boot.failed(database, reason, this::enterError));
+    public Step.Go onEndedWhileBooting(Existing database, GenerationEvent.Ended ended) {
+        return stopping.cancelBootIfDeferred(database)
+                .orElseGet(() -> boot.failed(database, ended.reason(), state -> enterError(state, ended.lacksBuild())));
     }
 
-    private void enterError(Existing database) {
-        pools.refuseAfterFailedWake(database);
+    private void enterError(Existing database, boolean lacksBuild) {
+        pools.refuseAfterFailedWake(database, lacksBuild);
         actor.timers().start(Timer.ERROR_PAUSE, actor.timings().errorPause());
         stopping.onStopped();
     }

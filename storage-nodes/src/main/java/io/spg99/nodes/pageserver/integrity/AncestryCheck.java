@@ -11,6 +11,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.ObjectFormats.Problem;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pin;
 import io.spg99.storage.snapshot.Pins;
@@ -47,7 +48,7 @@ final class AncestryCheck {
     void run() throws IOException {
         List<TimelineId> parents = pins.parentsOf(timeline.id());
         String origin = Origin.key(timeline.id());
-        Optional<String> problem = pass.check(origin, ObjectFormats.ORIGIN);
+        Optional<String> problem = pass.check(origin, ObjectFormats.ORIGIN).map(Problem::text);
         if (problem.isEmpty() && parents.isEmpty()) {
             reportLink(Origin.read(bucket, timeline.id()).orElseThrow().source());
         } else if (problem.isPresent()

@@ -46,7 +46,7 @@ final class CommitsCheck {
         Parallel.map(manifests, Pass.PARALLEL, head -> {
             String key = commits.summaryPrefix() + head.name();
             if (summaries.contains(head.name()) || hadSummary(head, summaries)) {
-                pass.check(key, ObjectFormats.SUMMARY).ifPresent(problem -> report(key, problem));
+                pass.check(key, ObjectFormats.SUMMARY).ifPresent(problem -> report(key, problem.text()));
             }
             return key;
         });

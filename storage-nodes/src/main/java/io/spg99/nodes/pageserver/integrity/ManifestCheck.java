@@ -11,6 +11,7 @@ import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.ObjectFormats.Problem;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
@@ -102,25 +103,26 @@ final class ManifestCheck {
     private void check(String name, boolean hadCopy, boolean hasOlder, boolean newest) throws IOException {
         String original = store.manifests() + name;
         String copy = store.copies() + name;
-        Optional<String> ofOriginal = pass.check(original, ObjectFormats.MANIFEST);
-        Optional<String> ofCopy = pass.check(copy, ObjectFormats.MANIFEST);
+        Optional<Problem> ofOriginal = pass.check(original, ObjectFormats.MANIFEST);
+        Optional<Problem> ofCopy = pass.check(copy, ObjectFormats.MANIFEST);
         Effect ifLost = current && newest ? Effect.DATA : Effect.HISTORY;
         if (ofOriginal.isPresent() && ofCopy.isPresent()) {
             boolean replayable = hasOlder || new Pins(pass.bucket()).beginsOnImage(timeline.id());
             Effect effect = replayable ? Effect.NONE : ifLost;
             pass.report(
-                    Damage.of(original, Kind.MANIFEST, ofOriginal.get() + ", and it has no intact copy", effect),
+                    Damage.of(original, Kind.MANIFEST, ofOriginal.get().text() + ", and it has no intact copy", effect),
                     tools -> new ManifestRepair(tools, timeline, name).run(newest, replayable));
         } else if (ofOriginal.isPresent()) {
             // Readers use the copy of a damaged manifest, but they do not look for that of a missing one.
-            boolean hidden = ofOriginal.get().equals(ObjectFormats.MISSING) && !hasOlder;
+            boolean hidden = ofOriginal.get() == Problem.ABSENT && !hasOlder;
             Effect effect = !hidden || new Pins(pass.bucket()).beginsOnImage(timeline.id()) ? Effect.NONE : ifLost;
             pass.report(
-                    Damage.of(original, Kind.MANIFEST, ofOriginal.get(), effect),
+                    Damage.of(original, Kind.MANIFEST, ofOriginal.get().text(), effect),
                     tools -> tools.restore(original, copy));
-        } else if (ofCopy.isPresent() && (hadCopy || !ofCopy.get().equals(ObjectFormats.MISSING))) {
+        } else if (ofCopy.isPresent() && (hadCopy || ofCopy.get() != Problem.ABSENT)) {
             pass.report(
-                    Damage.of(copy, Kind.MANIFEST, ofCopy.get(), Effect.NONE), tools -> tools.restore(copy, original));
+                    Damage.of(copy, Kind.MANIFEST, ofCopy.get().text(), Effect.NONE),
+                    tools -> tools.restore(copy, original));
         }
     }
 }

@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver.integrity;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.ObjectFormats.Problem;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -71,14 +72,14 @@ final class Pass {
     }
 
     /** Reads and counts a small object, and returns what is wrong with it. */
-    Optional<String> check(String key, ObjectFormats.Format format) throws IOException {
+    Optional<Problem> check(String key, ObjectFormats.Format format) throws IOException {
         seen.add(key);
-        return ObjectFormats.check(bucket, key, format);
+        return ObjectFormats.problem(bucket, key, format);
     }
 
     /** Like {@link #check}, for an object that may have been deleted since it was listed. */
     Optional<String> checkIfPresent(String key, ObjectFormats.Format format) throws IOException {
-        return check(key, format).filter(problem -> !problem.equals(ObjectFormats.MISSING));
+        return check(key, format).filter(problem -> problem != Problem.ABSENT).map(Problem::text);
     }
 
     void report(Damage damage, Finding.Remedy remedy) {

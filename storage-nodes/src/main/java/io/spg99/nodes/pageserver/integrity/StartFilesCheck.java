@@ -6,6 +6,7 @@ import io.spg99.storage.integrity.Damage.Kind;
 import io.spg99.storage.pages.Basebackup;
 import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.snapshot.ObjectFormats;
+import io.spg99.storage.snapshot.ObjectFormats.Problem;
 import io.spg99.storage.snapshot.SealedLogins;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class StartFilesCheck {
 
     private static Optional<String> checkImage(Pass pass, String key) throws IOException {
         if (pass.readsAll()) {
-            return pass.check(key, ObjectFormats.COMPRESSED);
+            return pass.check(key, ObjectFormats.COMPRESSED).map(Problem::text);
         }
         return pass.bucket().exists(key) ? Optional.empty() : Optional.of(ObjectFormats.MISSING);
     }

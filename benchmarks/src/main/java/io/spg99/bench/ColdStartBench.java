@@ -1,5 +1,6 @@
 package io.spg99.bench;
 
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
@@ -195,11 +196,9 @@ final class ColdStartBench extends Benchmark {
 
         /** What its data directory takes right after the start. */
         void measureDisk() throws Exception {
-            try (Connection connection = connect();
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery("SELECT pg_backend_pid()")) {
-                row.next();
-                disk = DiskUsage.bytes(PostgresProcesses.workingDirectory(row.getLong(1)));
+            try (Connection connection = connect()) {
+                long backend = Queries.one(connection, "SELECT pg_backend_pid()", Queries.NUMBER);
+                disk = DiskUsage.bytes(PostgresProcesses.workingDirectory(backend));
             }
         }
     }

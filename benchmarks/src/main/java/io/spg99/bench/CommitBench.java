@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
@@ -10,9 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -192,15 +191,10 @@ final class CommitBench extends Benchmark {
 
     /** The compute's own socket, with the secret that only the platform can read. */
     private static Map<String, String> compute(DevProcess dev, Connection awake) throws SQLException, IOException {
-        long postmaster;
-        try (Statement statement = awake.createStatement();
-                ResultSet row = statement.executeQuery("SELECT pg_backend_pid()")) {
-            row.next();
-            postmaster = ProcessHandle.of(row.getLong(1))
-                    .flatMap(ProcessHandle::parent)
-                    .orElseThrow()
-                    .pid();
-        }
+        long postmaster = ProcessHandle.of(Queries.one(awake, "SELECT pg_backend_pid()", Queries.NUMBER))
+                .flatMap(ProcessHandle::parent)
+                .orElseThrow()
+                .pid();
         List<String> file = Files.readAllLines(
                 PostgresProcesses.workingDirectory(postmaster).resolve("postmaster.pid"));
         String port = file.get(3);
@@ -245,22 +239,14 @@ final class CommitBench extends Benchmark {
             standby.launch();
         }
         long deadline = System.nanoTime() + STREAMING_LIMIT.toNanos();
-        try (Connection connection = primary.connect();
-                Statement statement = connection.createStatement()) {
-            while (!streaming(statement)) {
+        try (Connection connection = primary.connect()) {
+            String streaming = "SELECT count(*) = 3 FROM pg_stat_replication WHERE state = 'streaming'";
+            while (!Queries.one(connection, streaming, Queries.FLAG)) {
                 if (System.nanoTime() > deadline) {
                     throw new IllegalStateException("the standbys do not follow: limit=" + STREAMING_LIMIT);
                 }
                 TimeUnit.MILLISECONDS.sleep(50);
             }
-        }
-    }
-
-    private static boolean streaming(Statement statement) throws SQLException {
-        try (ResultSet row =
-                statement.executeQuery("SELECT count(*) = 3 FROM pg_stat_replication WHERE state = 'streaming'")) {
-            row.next();
-            return row.getBoolean(1);
         }
     }
 }

@@ -1,12 +1,12 @@
 package io.spg99.bench;
 
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -104,11 +104,8 @@ record GroupWork(int rounds, Duration length) {
     private static long walPositions(DevProcess dev, List<String> databases) throws SQLException {
         long sum = 0;
         for (String database : databases) {
-            try (Connection connection = connect(dev, database);
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery("SELECT pg_current_wal_lsn() - '0/0'")) {
-                row.next();
-                sum += row.getLong(1);
+            try (Connection connection = connect(dev, database)) {
+                sum += Queries.one(connection, "SELECT pg_current_wal_lsn() - '0/0'", Queries.NUMBER);
             }
         }
         return sum;

@@ -1,13 +1,13 @@
 package io.spg99.bench;
 
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Clock;
@@ -70,11 +70,8 @@ final class HeavyWork {
     }
 
     private static String sharedBuffers(Side side) throws SQLException {
-        try (Connection connection = side.login().connect();
-                Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SHOW shared_buffers")) {
-            row.next();
-            return row.getString(1);
+        try (Connection connection = side.login().connect()) {
+            return Queries.one(connection, "SHOW shared_buffers", Queries.TEXT);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.bench;
 
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.FarBucket;
 import io.spg99.tests.process.LoopbackCluster;
@@ -7,9 +8,7 @@ import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -165,12 +164,8 @@ final class IdleBench extends Benchmark {
 
     private static Map<String, String> settings(Fleet fleet) throws SQLException {
         Map<String, String> settings = new TreeMap<>();
-        try (Connection connection = fleet.connect(fleet.members().getFirst());
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(SAME_SETTINGS)) {
-            while (rows.next()) {
-                settings.put(rows.getString(1), rows.getString(2));
-            }
+        try (Connection connection = fleet.connect(fleet.members().getFirst())) {
+            settings.putAll(Queries.map(connection, SAME_SETTINGS, row -> row.getString(2)));
         }
         if (settings.containsKey("pg_stat_statements.max")) {
             settings.put("shared_preload_libraries", "pg_stat_statements");

@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import io.spg99.bench.ImportCommands.Cost;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.file.FileTree;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
@@ -10,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -257,11 +257,7 @@ final class ImportBench extends Benchmark {
     }
 
     private static long transactions(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT count(*) FROM pgbench_history")) {
-            row.next();
-            return row.getLong(1);
-        }
+        return Queries.one(connection, "SELECT count(*) FROM pgbench_history", Queries.NUMBER);
     }
 
     private static double seconds(Duration time) {

@@ -1,8 +1,7 @@
 package io.spg99.bench;
 
+import io.spg99.lifecycle.catalog.Queries;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -35,13 +34,7 @@ final class ReplicaLag {
 
     private static Duration ofOneCommit(Connection writer, Connection replica)
             throws SQLException, InterruptedException {
-        long number;
-        try (PreparedStatement update =
-                        writer.prepareStatement("UPDATE marker SET number = number + 1 RETURNING number");
-                ResultSet row = update.executeQuery()) {
-            row.next();
-            number = row.getLong(1);
-        }
+        long number = Queries.one(writer, "UPDATE marker SET number = number + 1 RETURNING number", Queries.NUMBER);
         long acknowledged = System.nanoTime();
         while (readMarker(replica, true) < number) {
             if (System.nanoTime() - acknowledged > Parent.LIMIT.toNanos()) {
@@ -54,13 +47,11 @@ final class ReplicaLag {
 
     /** Fails if the wrong kind of server answers, because a Gateway can send a reader to the writer. */
     static long readMarker(Connection connection, boolean onReplica) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT number, pg_is_in_recovery() FROM marker");
-                ResultSet row = select.executeQuery()) {
-            row.next();
+        return Queries.one(connection, "SELECT number, pg_is_in_recovery() FROM marker", row -> {
             if (row.getBoolean(2) != onReplica) {
                 throw new IllegalStateException("the query did not run on " + (onReplica ? "a replica" : "the writer"));
             }
             return row.getLong(1);
-        }
+        });
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.bench;
 
 import io.spg99.cluster.recovery.Recoveries;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.SafekeeperProcess;
@@ -8,9 +9,7 @@ import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 
 /** The row {@code bytes} of {@link ScaleBench}: what one sleeping database occupies. */
 final class SleepingBytes {
@@ -67,11 +66,8 @@ final class SleepingBytes {
     }
 
     private static long size(Connection system, String schema) throws SQLException {
-        try (Statement statement = system.createStatement();
-                ResultSet row = statement.executeQuery("SELECT sum(pg_total_relation_size(oid)) FROM pg_class"
-                        + " WHERE relkind = 'r' AND relnamespace = '" + schema + "'::regnamespace")) {
-            row.next();
-            return row.getLong(1);
-        }
+        return Queries.one(system, """
+                SELECT sum(pg_total_relation_size(oid)) FROM pg_class
+                WHERE relkind = 'r' AND relnamespace = ?::regnamespace""", Queries.NUMBER, schema);
     }
 }

@@ -1,11 +1,11 @@
 package io.spg99.cluster.journal;
 
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -64,7 +64,7 @@ public final class JournalSchema {
         try (Statement statement = connection.createStatement()) {
             statement.execute("SELECT pg_advisory_lock(" + ADVISORY_LOCK + ")");
             try {
-                if (!exists(statement)) {
+                if (!exists(connection)) {
                     for (String sql : statements()) {
                         statement.execute(sql);
                     }
@@ -79,12 +79,9 @@ public final class JournalSchema {
     }
 
     /** The script's last relation: with it, all is there (what a crash left half made can be made again). */
-    private static boolean exists(Statement statement) throws SQLException {
-        try (ResultSet rows =
-                statement.executeQuery("SELECT to_regclass('public.state_global_offset_idx') IS NOT NULL")) {
-            rows.next();
-            return rows.getBoolean(1);
-        }
+    private static boolean exists(Connection connection) throws SQLException {
+        return Queries.one(
+                connection, "SELECT to_regclass('public.state_global_offset_idx') IS NOT NULL", Queries.FLAG);
     }
 
     private static List<String> statements() throws IOException {

@@ -12,6 +12,7 @@ import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.ColdStarts;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -73,7 +74,7 @@ final class ComputeRole {
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final NodeResources.Storage storage;
-    private final HistoryGate gate;
+    private final ManifestFormats formats;
     private final HistoryClient histories;
     private final SystemTimeline systemTimeline;
     private final StorageLags lags;
@@ -87,11 +88,11 @@ final class ComputeRole {
     private volatile RoutineCommits routine =
             mark -> CompletableFuture.completedStage(new RoutineCommits.Answer(false, mark));
 
-    private ComputeRole(NodeContext node, StorageDiscovery discovery, HistoryGate gate) {
+    private ComputeRole(NodeContext node, StorageDiscovery discovery, ManifestFormats formats) {
         this.node = node;
         this.discovery = discovery;
         this.storage = node.resources().storage();
-        this.gate = gate;
+        this.formats = formats;
         this.histories =
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
@@ -105,8 +106,8 @@ final class ComputeRole {
     }
 
     /** Waits until the node's storage is open, and then starts the actors that run generations on this node. */
-    static ComputeRole start(NodeContext node, StorageDiscovery discovery, HistoryGate gate) {
-        return new ComputeRole(node, discovery, gate);
+    static ComputeRole start(NodeContext node, StorageDiscovery discovery, ManifestFormats formats) {
+        return new ComputeRole(node, discovery, formats);
     }
 
     /** Offers this node as a host of the system database, which is a cluster singleton. */
@@ -172,14 +173,14 @@ final class ComputeRole {
         return catalog.deleted()
                 .policy(
                         DeletionPolicy.configuredPeriod(node.config()),
-                        () -> NodeList.membersWithout(node.system(), NodeList.READS_FORMAT_7));
+                        () -> NodeList.membersWithout(node.system(), Feature.UNDELETE.format()));
     }
 
     private HistoryServices history(int recovery) {
         return new HistoryServices(
                 histories,
                 recovery,
-                gate::whyNoSeals,
+                formats::whyNoSeals,
                 lags,
                 group -> discovery.reportingGroups().contains(group));
     }
@@ -211,7 +212,7 @@ final class ComputeRole {
                                         storage.objects(),
                                         config.getDuration("spg99.pageserver.retention"),
                                         Clock.systemUTC(),
-                                        gate::isOpen),
+                                        formats::allowsDeletion),
                                 Clock.systemUTC()),
                         this::forgetTimeline,
                         node.resources().blocking()),

@@ -99,7 +99,7 @@ final class ControlRole {
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
-    void start(Catalog catalog, ShardedDatabases databases, HistoryGate gate, Meter usage) throws IOException {
+    void start(Catalog catalog, ShardedDatabases databases, ManifestFormats formats, Meter usage) throws IOException {
         this.catalog = catalog;
         KeyRotation rotation = RotationPart.startControl(node, catalog, nodes);
         if (settings.member().tls().isPresent()) {
@@ -119,12 +119,13 @@ final class ControlRole {
                 nodes,
                 usage,
                 Optional.of(settings.secrets().apiMark()),
-                new GatedHistories(databases, gate),
+                new GatedHistories(databases, formats),
                 Optional.of(rotation),
-                Optional.of(unknownTimelines(catalog, gate)));
+                Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
-        node.spawn(GroupDrainer.create(catalog, new GatedHistories(databases, gate), health.groups()), "group-drainer");
+        node.spawn(
+                GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");
         SqlRunner sql = new SqlRunner(
                 system, SqlSettings.from(system.settings().config()), services.gatewayAddress(), services::currentCa);
         SubscriptionProbe probe =
@@ -134,10 +135,10 @@ final class ControlRole {
                 "follow-watch");
     }
 
-    private TimelineSearch unknownTimelines(Catalog catalog, HistoryGate gate) {
+    private TimelineSearch unknownTimelines(Catalog catalog, ManifestFormats formats) {
         StoredDatabases journal = catalog.storedDatabases(SerializationExtension.get(system));
         return new TimelineSearch(
-                system, () -> journal.timelinesInUse(settings.member().recovery()), gate::whyNoSeals);
+                system, () -> journal.timelinesInUse(settings.member().recovery()), formats::whyNoSeals);
     }
 
     /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */

@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Refuses requests about histories during an upgrade. A Database actor on an older node would never answer them. */
-record GatedHistories(Histories histories, HistoryGate gate) implements Histories {
+record GatedHistories(Histories histories, ManifestFormats formats) implements Histories {
 
     @Override
     public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
@@ -49,7 +49,7 @@ record GatedHistories(Histories histories, HistoryGate gate) implements Historie
     }
 
     private <T> CompletionStage<T> unlessRefused(Function<String, T> refusal, Supplier<CompletionStage<T>> request) {
-        return gate.whyNoSeals()
+        return formats.whyNoSeals()
                 .map(reason -> CompletableFuture.completedStage(refusal.apply(reason)))
                 .orElseGet(request);
     }

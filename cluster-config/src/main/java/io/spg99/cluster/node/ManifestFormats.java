@@ -1,11 +1,13 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.ConfigException;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.storage.snapshot.ManifestFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.StreamSupport;
@@ -16,13 +18,13 @@ import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
 
 /**
- * Tells the Pageserver which manifest version all members of the cluster can read. A wrong answer loses no data: an
- * older program skips a manifest that it cannot read, and replays more WAL instead. Thread-safe.
+ * Tells which manifest version all members of the cluster can read. A wrong answer loses no data: an older program
+ * skips a manifest that it cannot read, and replays more WAL instead. Version 2 came with {@link Feature#HISTORY}, so
+ * the same answer holds that feature back while an older node may be in the cluster. Thread-safe.
  */
-final class ManifestFormats {
+final class ManifestFormats implements Supplier<ManifestFormat> {
 
-    /** A member that reads version 2, compressed WAL and pins has this cluster role. Older programs ignore it. */
-    static final String READS_VERSION_2 = "reads-format-3";
+    private static final String READS_VERSION_2 = Feature.HISTORY.format().role();
 
     /** An older member that has left may only be restarting. */
     static final Duration RESTART_TIME = Duration.ofMinutes(10);
@@ -30,23 +32,30 @@ final class ManifestFormats {
     private static final String SETTING = "spg99.pageserver.max-manifest-version";
 
     private final InstantSource clock;
+    private final boolean onlyVersion1;
+    private final Supplier<List<Set<String>>> members;
     private volatile Instant oldMemberMayReturnUntil = Instant.MIN;
 
-    ManifestFormats(InstantSource clock) {
+    /** @param members returns the roles of each member, reachable or not; none until this node has joined */
+    ManifestFormats(InstantSource clock, boolean onlyVersion1, Supplier<List<Set<String>>> members) {
         this.clock = clock;
+        this.onlyVersion1 = onlyVersion1;
+        this.members = members;
     }
 
     /** Follows the setting and the members of the node's cluster. */
-    static Supplier<ManifestFormat> of(NodeContext node) {
+    static ManifestFormats of(NodeContext node) {
         int most = node.config().getInt(SETTING);
-        if (most == 1) {
-            return () -> ManifestFormat.VERSION_1;
-        }
-        if (most != 2) {
+        if (most != 1 && most != 2) {
             throw new ConfigException.BadValue(node.config().getValue(SETTING).origin(), SETTING, "use 1 or 2");
         }
-        ManifestFormats formats = new ManifestFormats(InstantSource.system());
         Cluster cluster = Cluster.get(node.system());
+        ManifestFormats formats = new ManifestFormats(
+                InstantSource.system(),
+                most == 1,
+                () -> StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                        .map(Member::getRoles)
+                        .toList());
         // Every event counts, so that the time is noted before the member disappears from the cluster's state.
         cluster.subscriptions()
                 .tell(Subscribe.create(
@@ -57,10 +66,7 @@ final class ManifestFormats {
                                 }),
                                 "manifest-formats"),
                         ClusterEvent.MemberEvent.class));
-        return () ->
-                formats.given(StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
-                        .map(Member::getRoles)
-                        .toList());
+        return formats;
     }
 
     /** Notes that a member with these roles has joined, changed its status or left. */
@@ -70,13 +76,28 @@ final class ManifestFormats {
         }
     }
 
-    /** @param members the roles of each member, reachable or not; empty until this node has joined */
-    ManifestFormat given(List<Set<String>> members) {
-        if (!members.stream().allMatch(roles -> roles.contains(READS_VERSION_2))) {
+    @Override
+    public ManifestFormat get() {
+        List<Set<String>> now = members.get();
+        if (onlyVersion1 || !now.stream().allMatch(roles -> roles.contains(READS_VERSION_2))) {
             return ManifestFormat.VERSION_1;
         }
-        return members.isEmpty() || clock.instant().isBefore(oldMemberMayReturnUntil)
+        return now.isEmpty() || clock.instant().isBefore(oldMemberMayReturnUntil)
                 ? ManifestFormat.UNCHANGED
                 : ManifestFormat.VERSION_2_IF_LARGE;
+    }
+
+    /** Returns true if history may be deleted, and WAL compressed. It waits for an older member that may only be restarting. */
+    boolean allowsDeletion() {
+        return get() == ManifestFormat.VERSION_2_IF_LARGE;
+    }
+
+    /** Returns the reason, for users, if no branch or restore may be made now. */
+    Optional<String> whyNoSeals() {
+        return get() == ManifestFormat.VERSION_1
+                ? Optional.of(
+                        Feature.HISTORY.name() + " are not available until the upgrade is complete: upgrade the nodes"
+                                + " that 'spg99 nodes' lists with an older version, and remove the setting " + SETTING)
+                : Optional.empty();
     }
 }

@@ -4,11 +4,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.compute.source.SourcePolicy;
+import io.spg99.lifecycle.catalog.Format;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 import org.apache.pekko.actor.BootstrapSetup;
@@ -130,10 +132,7 @@ final class Membership {
         if (settings.tls().isPresent()) {
             Zones.configured(common).map(Zones::role).ifPresent(roles::add);
         }
-        roles.add(ManifestFormats.READS_VERSION_2);
-        roles.add(NodeList.READS_FORMAT_5);
-        roles.add(SafekeeperGroups.KNOWS_GROUPS);
-        roles.add(NodeList.READS_FORMAT_7);
+        Stream.of(Format.values()).map(Format::role).forEach(roles::add);
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
             own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));

@@ -182,9 +182,9 @@ public final class Node {
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
         }
-        HistoryGate gate = new HistoryGate(ManifestFormats.of(context));
+        ManifestFormats formats = ManifestFormats.of(context);
         if (settings.has(Role.PAGESERVER)) {
-            PageserverRole.start(context, gate);
+            PageserverRole.start(context, formats);
         }
         if (settings.has(Role.COMPUTE)) {
             context.resources()
@@ -194,7 +194,7 @@ public final class Node {
                     .ifPresent(actor -> context.spawn(actor, "page-services"));
         }
         Optional<ComputeRole> compute = settings.has(Role.COMPUTE)
-                ? Optional.of(ComputeRole.start(context, discovery, gate))
+                ? Optional.of(ComputeRole.start(context, discovery, formats))
                 : Optional.empty();
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
@@ -219,7 +219,7 @@ public final class Node {
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
-        serveDatabases(compute, gatewaySettings, gate, wait);
+        serveDatabases(compute, gatewaySettings, formats, wait);
     }
 
     private void watchForRecovery() throws IOException {
@@ -280,14 +280,11 @@ public final class Node {
     private void serveDatabases(
             Optional<ComputeRole> compute,
             Optional<GatewaySettings> gatewaySettings,
-            HistoryGate gate,
+            ManifestFormats formats,
             StartupWait wait)
             throws IOException, SQLException {
         Catalog catalog = journal.openCatalog(context);
-        discovery
-                .pageservers()
-                .onCatalogOpen(host ->
-                        host == PageserverGate.Host.OLDER ? catalog.refusesOlderPrograms() : catalog.requiresFormat5());
+        discovery.pageservers().onCatalogOpen(catalog::requires);
         Metering metering = new Metering(catalog, gateway);
         ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
                 .orElseGet(() -> ShardedDatabases.proxy(system));
@@ -304,7 +301,7 @@ public final class Node {
         if (settings.has(Role.CONTROL)) {
             ControlInspections.start(
                     system, catalog, discovery.pageservers(), journal.isInSystemDatabase(), health::onScrubbed);
-            control.start(catalog, databases, gate, metering.usage());
+            control.start(catalog, databases, formats, metering.usage());
         }
         awaitCompute.run();
     }

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
@@ -26,11 +28,6 @@ import org.apache.pekko.cluster.typed.Cluster;
 
 /** The nodes of the platform, as this node's {@link NodeRegistry} knows them. Any thread may call it. */
 final class NodeList implements ClusterNodes {
-
-    /** A member has one of these cluster roles for each format of the API's {@code FeatureGate} that it knows. */
-    static final String READS_FORMAT_5 = "reads-format-5";
-
-    static final String READS_FORMAT_7 = "reads-format-7";
 
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
 
@@ -97,23 +94,27 @@ final class NodeList implements ClusterNodes {
 
     @Override
     public List<String> olderMembers() {
-        return membersWithout(system, READS_FORMAT_5);
+        return membersWithout(Format.V5);
     }
 
     @Override
     public List<String> membersWithoutFormat7() {
-        return membersWithout(system, READS_FORMAT_7);
+        return membersWithout(Format.V7);
     }
 
-    /** Such a node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
-    static boolean hasMemberWithoutFormat7(ActorSystem<?> system) {
-        return !membersWithout(system, READS_FORMAT_7).isEmpty();
+    @Override
+    public List<String> membersWithout(Format format) {
+        return membersWithout(system, format);
     }
 
-    /** Returns the {@code host:port} of each member, reachable or not, that lacks this cluster role. */
-    static List<String> membersWithout(ActorSystem<?> system, String role) {
+    static boolean hasMemberWithout(ActorSystem<?> system, Feature feature) {
+        return !membersWithout(system, feature.format()).isEmpty();
+    }
+
+    /** Returns the {@code host:port} of each member, reachable or not, that does not know this format. */
+    static List<String> membersWithout(ActorSystem<?> system, Format format) {
         return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
-                .filter(member -> !member.hasRole(role))
+                .filter(member -> !member.hasRole(format.role()))
                 .map(member -> member.address().getHost().orElse("") + ":"
                         + member.address().getPort().orElse(0))
                 .toList();

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
@@ -22,15 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps timelines away from a Pageserver of an earlier release once they may share layers. Such a Pageserver ignores
- * pins, but it deletes only in timelines for which it got an {@code Advance}. Thread-safe, and never blocks.
+ * Keeps timelines away from a Pageserver that lacks a {@link Format}, once a feature of that format has been used. A
+ * node with only storage roles never reads the catalog, so it cannot refuse to start. Such a Pageserver may ignore pins
+ * or the holds of readers, but it deletes only in timelines for which it got an {@code Advance}. Thread-safe, and never
+ * blocks.
  *
- * <p>The catalog records that layers may be shared before the first seal begins. It is read once for each older
- * Pageserver, when that one's node is up. All members know the node by then, so {@link HistoryGate} lets no seal begin
- * until it has left, and the answer stays valid. A Pageserver that restarts is another actor, and is checked again.
- *
- * <p>The same holds for a Pageserver without format 5, which ignores the holds of readers, once a feature of that
- * format has been used.
+ * <p>The catalog records a format before its first use. It is read once for each older Pageserver, when that one's node
+ * is up. All members know the node by then, so none begins to use the format until the node has left, and the answer
+ * stays valid. A Pageserver that restarts is another actor, and is checked again.
  *
  * <p>Refusing every older Pageserver would be simpler, but would stop all snapshots when the compute nodes are upgraded
  * first.
@@ -39,23 +39,21 @@ final class PageserverGate implements PageserverDirectory {
 
     private static final Logger LOG = LoggerFactory.getLogger(PageserverGate.class);
 
-    /** What the cluster says about the node of a Pageserver. */
-    enum Host {
-        /** It runs a release that respects pins and the holds of readers. */
-        CURRENT,
-        /** It runs a release that respects only pins, and all members know that. */
-        WITHOUT_FORMAT_5,
-        /** It runs a release that respects neither, and all members know that. */
-        OLDER,
-        /** It is joining or leaving, and nothing can be concluded. */
-        UNSETTLED;
+    /**
+     * What the cluster says about the node of a Pageserver.
+     *
+     * @param settled false while the node is joining or leaving, when nothing can be concluded
+     * @param lacks the oldest format that its release does not know; all members know of that if it is settled
+     */
+    record Host(boolean settled, Optional<Format> lacks) {
+
+        static final Host CURRENT = new Host(true, Optional.empty());
+        static final Host UNSETTLED = new Host(false, Optional.empty());
 
         static Host of(Set<String> roles, MemberStatus status) {
-            if (!roles.contains(ManifestFormats.READS_VERSION_2)) {
-                return status.equals(MemberStatus.up()) ? OLDER : UNSETTLED;
-            }
-            if (!roles.contains(NodeList.READS_FORMAT_5)) {
-                return status.equals(MemberStatus.up()) ? WITHOUT_FORMAT_5 : UNSETTLED;
+            Optional<Format> lacks = Format.firstMissing(roles);
+            if (lacks.isPresent()) {
+                return status.equals(MemberStatus.up()) ? new Host(true, lacks) : UNSETTLED;
             }
             // An earlier release may already run at the address of a member that is about to be removed.
             return status.equals(MemberStatus.down()) || status.equals(MemberStatus.exiting()) ? UNSETTLED : CURRENT;
@@ -88,7 +86,7 @@ final class PageserverGate implements PageserverDirectory {
     private final Map<ActorRef<PageserverCommand>, CompletableFuture<Verdict>> verdicts = new ConcurrentHashMap<>();
 
     /** Empty until the catalog is open. */
-    private volatile Optional<Function<Host, CompletionStage<Boolean>>> refuses = Optional.empty();
+    private volatile Optional<Function<Format, CompletionStage<Boolean>>> refuses = Optional.empty();
 
     PageserverGate(ReceptionistPageservers listed, Function<ActorRef<PageserverCommand>, Host> hosts) {
         this.listed = listed;
@@ -98,9 +96,9 @@ final class PageserverGate implements PageserverDirectory {
     /**
      * No older Pageserver gets work before this call.
      *
-     * @param refuses asks the catalog whether a feature has been used that such a host would harm
+     * @param refuses asks the catalog whether programs without a format are refused
      */
-    void onCatalogOpen(Function<Host, CompletionStage<Boolean>> refuses) {
+    void onCatalogOpen(Function<Format, CompletionStage<Boolean>> refuses) {
         this.refuses = Optional.of(refuses);
     }
 
@@ -140,21 +138,20 @@ final class PageserverGate implements PageserverDirectory {
 
     private Verdict verdict(ActorRef<PageserverCommand> pageserver) {
         Host host = hosts.apply(pageserver);
-        return switch (host) {
-            case CURRENT -> Verdict.ALLOWED;
-            case UNSETTLED -> Verdict.PENDING;
-            case OLDER, WITHOUT_FORMAT_5 ->
-                verdicts.compute(pageserver, (older, known) -> keepOrAsk(older, host, known))
-                        .getNow(Verdict.PENDING);
-        };
+        if (host.lacks().isEmpty()) {
+            return host.settled() ? Verdict.ALLOWED : Verdict.PENDING;
+        }
+        Format lacks = host.lacks().get();
+        return verdicts.compute(pageserver, (older, known) -> keepOrAsk(older, lacks, known))
+                .getNow(Verdict.PENDING);
     }
 
     private CompletableFuture<Verdict> keepOrAsk(
-            ActorRef<PageserverCommand> older, Host host, @Nullable CompletableFuture<Verdict> known) {
+            ActorRef<PageserverCommand> older, Format lacks, @Nullable CompletableFuture<Verdict> known) {
         if (known != null && known.getNow(Verdict.PENDING) != Verdict.FAILED) {
             return known;
         }
-        return refuses.map(catalog -> catalog.apply(host)
+        return refuses.map(catalog -> catalog.apply(lacks)
                         .thenApply(refused -> decide(older, refused))
                         .exceptionally(failure -> {
                             LOG.debug("cannot check an older Pageserver: {}", failure.toString());
@@ -169,8 +166,8 @@ final class PageserverGate implements PageserverDirectory {
             return Verdict.ALLOWED;
         }
         LOG.warn(
-                "the Pageserver at {} gets no work, because its older version would delete data that branches,"
-                        + " restores or readers need: upgrade that node",
+                "the Pageserver at {} gets no work, because its older version does not know features that the platform"
+                        + " uses, and could delete data that they need: upgrade that node",
                 older.path().address().hostPort());
         return Verdict.REFUSED;
     }

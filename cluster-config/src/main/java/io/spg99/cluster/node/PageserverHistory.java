@@ -40,7 +40,7 @@ record PageserverHistory(
         TimelineDeletion deletion,
         CommitReader reader,
         RedoWorker redo,
-        HistoryGate gate,
+        ManifestFormats formats,
         PageserverInspections inspections,
         PostgresBuilds installed)
         implements HistoryWork {
@@ -53,7 +53,7 @@ record PageserverHistory(
     /** An older member may have joined since the request was accepted. The seal then waits for it to leave. */
     @Override
     public Sealed seal(SealRequest request) throws IOException {
-        Optional<String> refusal = gate.whyNoSeals();
+        Optional<String> refusal = formats.whyNoSeals();
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }

@@ -53,7 +53,7 @@ final class PageserverRole {
     private PageserverRole() {}
 
     /** Waits until the node's storage is open. */
-    static void start(NodeContext node, HistoryGate gate) throws IOException {
+    static void start(NodeContext node, ManifestFormats formats) throws IOException {
         NodeResources.Storage storage = node.resources().storage();
         Config config = node.config();
         PageserverSettings settings = PageserverSettings.defaults()
@@ -76,7 +76,7 @@ final class PageserverRole {
         Path postgres = node.settings().postgres();
         Clock clock = Clock.systemUTC();
         WalUploader uploader = new WalUploader(
-                objects, identity, gate::isOpen, node.resources().meters());
+                objects, identity, formats::allowsDeletion, node.resources().meters());
         RedoWorker worker = RedoWorker.open(
                 storage.binaries(),
                 storage.user(),
@@ -87,7 +87,7 @@ final class PageserverRole {
                 postgres.resolve("redo"),
                 settings,
                 clock,
-                gate.manifests(),
+                formats,
                 uploader);
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
@@ -103,7 +103,7 @@ final class PageserverRole {
                 .with(new Preparer(
                         new WriterRules(storage.binaries(), storage.images(), config),
                         config.getDuration("spg99.pageserver.prepare-limit")));
-        Collector collector = new Collector(objects, settings.retention(), clock, gate::isOpen);
+        Collector collector = new Collector(objects, settings.retention(), clock, formats::allowsDeletion);
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);
         Inspector inspector = new Inspector(
@@ -118,7 +118,7 @@ final class PageserverRole {
                         library,
                         postgres.resolve("repair"),
                         settings,
-                        gate.manifests()),
+                        formats),
                 postgres.resolve("repair-objects"),
                 new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING));
         PageserverInspections inspections = new PageserverInspections(
@@ -131,7 +131,7 @@ final class PageserverRole {
                         deletion,
                         new CommitReader(objects),
                         worker,
-                        gate,
+                        formats,
                         inspections,
                         storage.builds())),
                 "history");

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.StoreReport;
@@ -16,9 +17,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Tells the API and health what this node knows of the Safekeeper groups. Any thread may call it. */
 final class SafekeeperGroups implements GroupWatch {
-
-    /** A member whose program knows further groups has this cluster role. */
-    static final String KNOWS_GROUPS = "knows-safekeeper-groups";
 
     private final ActorSystem<?> system;
     private final StorageDiscovery discovery;
@@ -55,7 +53,7 @@ final class SafekeeperGroups implements GroupWatch {
 
     @Override
     public List<String> olderMembers() {
-        return NodeList.membersWithout(system, KNOWS_GROUPS);
+        return NodeList.membersWithout(system, Feature.SECOND_GROUP.format());
     }
 
     /** Returns the groups that should be running, in their order. */

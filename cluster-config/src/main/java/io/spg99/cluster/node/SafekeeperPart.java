@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.system.RecoveryWatch;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.storage.replication.CommitFence;
@@ -55,7 +56,7 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 safekeeper,
                 () -> {},
                 () -> {},
-                () -> system.isDone() && NodeList.hasMemberWithoutFormat7(system.resultNow()));
+                () -> system.isDone() && NodeList.hasMemberWithout(system.resultNow(), Feature.NO_WAL_FOR_SERVERS));
         return Behaviors.<SafekeeperCommand>setup(context -> {
             system.complete(context.getSystem());
             context.getSystem()

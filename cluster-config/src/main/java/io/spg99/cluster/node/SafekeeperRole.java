@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.system.RecoveryWatch;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
 import io.spg99.storage.replication.CommitFence;
@@ -59,7 +60,7 @@ final class SafekeeperRole {
                             safekeeper,
                             () -> catchingUp.remove(id),
                             () -> failures.put(group().qualify(name), System.nanoTime()),
-                            () -> NodeList.hasMemberWithoutFormat7(node.system())),
+                            () -> NodeList.hasMemberWithout(node.system(), Feature.NO_WAL_FOR_SERVERS)),
                     "safekeeper-" + name);
         }
     }

@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.compute.sibling.SiblingService;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.sibling.SiblingClient;
 import java.util.List;
 import java.util.stream.StreamSupport;
@@ -22,6 +23,9 @@ final class Siblings {
                         cluster.state().getMembers().spliterator(), false)
                 .filter(member -> member.hasRole(Role.CONTROL.word()))
                 .toList();
-        return !controls.isEmpty() && controls.stream().noneMatch(member -> member.hasRole(NodeList.READS_FORMAT_7));
+        return !controls.isEmpty()
+                && controls.stream()
+                        .noneMatch(member ->
+                                member.hasRole(Feature.DATABASES_BY_SQL.format().role()));
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.cluster.system;
 
 import io.spg99.cluster.journal.JournalSchema;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -9,11 +10,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -85,11 +84,7 @@ public final class CarryOver {
     }
 
     private static boolean isDone(Connection system) throws SQLException {
-        try (Statement statement = system.createStatement();
-                ResultSet rows = statement.executeQuery("SELECT to_regclass('" + DONE + "') IS NOT NULL")) {
-            rows.next();
-            return rows.getBoolean(1);
-        }
+        return Queries.one(system, "SELECT to_regclass(?) IS NOT NULL", Queries.FLAG, DONE);
     }
 
     static void carry(Connection from, Connection system) throws IOException, SQLException {
@@ -118,18 +113,11 @@ public final class CarryOver {
     }
 
     private static List<Table> tables(Connection from) throws SQLException {
-        List<Table> tables = new ArrayList<>();
-        try (Statement statement = from.createStatement();
-                ResultSet rows = statement.executeQuery(TABLES)) {
-            while (rows.next()) {
-                String references = rows.getString(3);
-                tables.add(new Table(
-                        rows.getString(1),
-                        rows.getString(2),
-                        references == null ? Set.of() : Set.of(references.split(","))));
-            }
-        }
-        return tables;
+        return Queries.query(from, TABLES, row -> {
+            String references = row.getString(3);
+            return new Table(
+                    row.getString(1), row.getString(2), references == null ? Set.of() : Set.of(references.split(",")));
+        });
     }
 
     private static List<Table> inOrder(List<Table> tables) {
@@ -165,13 +153,6 @@ public final class CarryOver {
     }
 
     private static Map<String, Long> sequences(Connection from) throws SQLException {
-        Map<String, Long> sequences = new LinkedHashMap<>();
-        try (Statement statement = from.createStatement();
-                ResultSet rows = statement.executeQuery(SEQUENCES)) {
-            while (rows.next()) {
-                sequences.put(rows.getString(1), rows.getLong(2));
-            }
-        }
-        return sequences;
+        return Queries.map(from, SEQUENCES, row -> row.getLong(2));
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.node.PageserverGate.Host;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.wal.TimelineId;
@@ -15,10 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -76,8 +79,12 @@ class PageserverGateTest {
                 .until(() -> listed.all().contains(pageserver) == wanted);
     }
 
+    private static Host without(Format format) {
+        return new Host(true, Optional.of(format));
+    }
+
     private void openCatalog() {
-        gate.onCatalogOpen(host -> {
+        gate.onCatalogOpen(format -> {
             questions.add(new CompletableFuture<>());
             return questions.getLast();
         });
@@ -99,7 +106,7 @@ class PageserverGateTest {
     void givenSharedLayers_whenAnOlderPageserverJoins_thenItGetsNoTimelineEvenAsTheLastOne() {
         openCatalog();
         ActorRef<PageserverCommand> current = start(Host.CURRENT);
-        ActorRef<PageserverCommand> older = start(Host.OLDER);
+        ActorRef<PageserverCommand> older = start(without(Format.V3));
 
         answerShared(true);
         assertEquals(Set.of(current), working());
@@ -113,7 +120,7 @@ class PageserverGateTest {
     @Test
     void givenNoSharedLayers_whenTheVersionsAreMixed_thenEachTimelineKeepsItsPageserver() {
         openCatalog();
-        ActorRef<PageserverCommand> older = start(Host.OLDER);
+        ActorRef<PageserverCommand> older = start(without(Format.V3));
 
         answerShared(false);
         assertEquals(Set.of(older), working());
@@ -128,11 +135,11 @@ class PageserverGateTest {
     @Test
     void givenAnOlderPageserverThatHadWork_whenItReturnsAfterABranch_thenItIsRefused() {
         openCatalog();
-        ActorRef<PageserverCommand> before = start(Host.OLDER);
+        ActorRef<PageserverCommand> before = start(without(Format.V3));
         answerShared(false);
         stop(before);
 
-        ActorRef<PageserverCommand> after = start(Host.OLDER);
+        ActorRef<PageserverCommand> after = start(without(Format.V3));
         assertEquals(Set.of(), working());
         answerShared(true);
 
@@ -143,7 +150,7 @@ class PageserverGateTest {
     @Test
     void givenACatalogThatIsClosedOrSlowOrFails_thenAnOlderPageserverWaitsForItsAnswer() {
         ActorRef<PageserverCommand> current = start(Host.CURRENT);
-        ActorRef<PageserverCommand> older = start(Host.OLDER);
+        ActorRef<PageserverCommand> older = start(without(Format.V3));
         assertEquals(Set.of(current), working());
 
         openCatalog();
@@ -158,17 +165,19 @@ class PageserverGateTest {
     }
 
     @Test
-    void givenSharedLayers_thenAPageserverWithoutFormat5WorksUntilThatFormatIsUsed() {
-        gate.onCatalogOpen(host -> CompletableFuture.completedStage(host == Host.OLDER));
-        ActorRef<PageserverCommand> before = start(Host.WITHOUT_FORMAT_5);
-        assertEquals(Set.of(before), working());
-        stop(before);
+    void givenAPageserverWithoutAFormat_thenItWorksUntilThatFormatIsUsed() {
+        for (Format format : Format.values()) {
+            gate.onCatalogOpen(asked -> CompletableFuture.completedStage(asked.compareTo(format) < 0));
+            ActorRef<PageserverCommand> before = start(without(format));
+            assertEquals(Set.of(before), working());
+            stop(before);
 
-        gate.onCatalogOpen(host -> CompletableFuture.completedStage(true));
-        ActorRef<PageserverCommand> after = start(Host.WITHOUT_FORMAT_5);
-
-        assertEquals(Set.of(), working());
-        assertEquals(List.of(after), gate.refused());
+            gate.onCatalogOpen(asked -> CompletableFuture.completedStage(asked.compareTo(format) <= 0));
+            ActorRef<PageserverCommand> after = start(without(format));
+            assertEquals(Set.of(), working());
+            assertEquals(List.of(after), gate.refused());
+            stop(after);
+        }
     }
 
     /** A member that does not know the node yet could begin a seal after the catalog has answered. */
@@ -184,12 +193,14 @@ class PageserverGateTest {
     @Test
     void givenAMember_thenItsMarkerAndItsStatusSayWhatIsKnownOfIt() {
         Set<String> older = Set.of("pageserver");
-        Set<String> previous = Set.of("pageserver", ManifestFormats.READS_VERSION_2);
-        Set<String> current = Set.of("pageserver", ManifestFormats.READS_VERSION_2, NodeList.READS_FORMAT_5);
+        Set<String> previous = Set.of("pageserver", "reads-format-3");
+        Set<String> ofFormat6 = Set.of("pageserver", "reads-format-3", "reads-format-5", "knows-safekeeper-groups");
+        Set<String> current = Stream.of(Format.values()).map(Format::role).collect(toSet());
 
-        assertEquals(Host.WITHOUT_FORMAT_5, Host.of(previous, MemberStatus.up()));
+        assertEquals(without(Format.V7), Host.of(ofFormat6, MemberStatus.up()));
+        assertEquals(without(Format.V5), Host.of(previous, MemberStatus.up()));
         assertEquals(Host.UNSETTLED, Host.of(previous, MemberStatus.joining()));
-        assertEquals(Host.OLDER, Host.of(older, MemberStatus.up()));
+        assertEquals(without(Format.V3), Host.of(older, MemberStatus.up()));
         assertEquals(Host.CURRENT, Host.of(current, MemberStatus.up()));
         for (MemberStatus status : List.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.leaving())) {
             assertEquals(Host.UNSETTLED, Host.of(older, status));

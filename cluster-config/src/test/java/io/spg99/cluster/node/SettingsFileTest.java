@@ -69,12 +69,7 @@ class SettingsFileTest {
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
         assertEquals(
-                List.of(
-                        "gateway",
-                        ManifestFormats.READS_VERSION_2,
-                        NodeList.READS_FORMAT_5,
-                        SafekeeperGroups.KNOWS_GROUPS,
-                        NodeList.READS_FORMAT_7),
+                List.of("gateway", "reads-format-3", "reads-format-5", "knows-safekeeper-groups", "reads-format-7"),
                 all.getStringList("pekko.cluster.roles"));
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.file.Digests;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -13,8 +14,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -123,12 +122,8 @@ final class ImageBuilder {
     static String fingerprint() throws IOException {
         String all = List.of(INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, Extension.contents())
                 .toString();
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(all.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash, 0, 8);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has it", e);
-        }
+        byte[] hash = Digests.sha256().digest(all.getBytes(StandardCharsets.UTF_8));
+        return HexFormat.of().formatHex(hash, 0, 8);
     }
 
     private String run(String input, List<String> command) throws IOException {

@@ -1,11 +1,12 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.map;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -29,37 +30,18 @@ public final class AllowedAddressRows {
 
     /** A database without a limit may be missing from the result. */
     public CompletionStage<Map<String, List<String>>> of(List<String> databaseIds) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT database_id, ranges FROM catalog.allowed_addresses WHERE database_id = ANY (?)")) {
-                select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
-                Map<String, List<String>> found = new HashMap<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        found.put(rows.getString(1), ranges(rows, 2));
-                    }
-                }
-                return found;
-            }
-        });
+        String select = "SELECT database_id, ranges FROM catalog.allowed_addresses WHERE database_id = ANY (?)";
+        return sql.transaction(connection -> map(connection, select, row -> ranges(row, 2), databaseIds));
     }
 
     public CompletionStage<Done> set(String databaseId, List<String> ranges) {
-        return sql.<Done>transaction(connection -> {
-                    write(connection, databaseId, ranges);
-                    return Done.getInstance();
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
+        return logins.change(connection -> write(connection, databaseId, ranges));
     }
 
     static void write(Connection connection, String databaseId, List<String> ranges) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("""
+        update(connection, """
                 INSERT INTO catalog.allowed_addresses SELECT id, ? FROM catalog.database WHERE id = ?
-                ON CONFLICT (database_id) DO UPDATE SET ranges = excluded.ranges""")) {
-            insert.setArray(1, connection.createArrayOf("text", ranges.toArray()));
-            insert.setString(2, databaseId);
-            insert.executeUpdate();
-        }
+                ON CONFLICT (database_id) DO UPDATE SET ranges = excluded.ranges""", ranges, databaseId);
     }
 
     static List<String> ranges(ResultSet row, int column) throws SQLException {

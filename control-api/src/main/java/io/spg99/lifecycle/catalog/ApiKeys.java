@@ -1,15 +1,16 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HexFormat;
@@ -33,6 +34,10 @@ public final class ApiKeys {
             + " FROM catalog.api_key k LEFT JOIN catalog.tenant t ON t.id = k.tenant_id"
             + " LEFT JOIN catalog.database d ON d.id = k.database_id ";
 
+    private static final String INSERT = "INSERT INTO catalog.api_key"
+            + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at, database_id)"
+            + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ";
+
     private final Sql sql;
     private final Secrets secrets;
     private final Clock clock;
@@ -46,10 +51,9 @@ public final class ApiKeys {
     /** Makes {@code apiKey} a global key with all permissions, unless it was revoked. Repeating it is harmless. */
     public CompletionStage<Done> ensure(String name, String apiKey) {
         ApiKey key = ensured(name, apiKey, clock.instant());
-        return sql.transaction(connection -> {
+        return sql.change(connection -> {
             insert(connection, key, apiKey, "ON CONFLICT DO NOTHING");
             completeEarlierRevocation(connection, apiKey);
-            return Done.getInstance();
         });
     }
 
@@ -69,12 +73,9 @@ public final class ApiKeys {
 
     /** Revokes the key if an earlier release did, which {@code revoked-keys.sql} records as the empty hash. */
     private static void completeEarlierRevocation(Connection connection, String apiKey) throws SQLException {
-        try (PreparedStatement delete = connection.prepareStatement("""
+        update(connection, """
                 WITH earlier AS (DELETE FROM catalog.revoked_key WHERE hash = '' RETURNING hash)
-                DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""")) {
-            delete.setBytes(1, Secrets.hash(apiKey));
-            delete.executeUpdate();
-        }
+                DELETE FROM catalog.api_key WHERE hash = ? AND EXISTS (SELECT FROM earlier)""", Secrets.hash(apiKey));
     }
 
     /** @param tenant the one that it sees, with scope {@link Scope#TENANT}; empty with the others */
@@ -132,43 +133,34 @@ public final class ApiKeys {
 
     private static void insert(Connection connection, ApiKey key, String secret, String onConflict)
             throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.api_key"
-                + " (id, account_id, name, hash, scope, tenant_id, permissions, created_at, expires_at, database_id)"
-                + " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) " + onConflict)) {
-            insert.setString(1, key.id());
-            insert.setString(2, Account.ONLY);
-            insert.setString(3, key.name());
-            insert.setBytes(4, Secrets.hash(secret));
-            insert.setString(5, key.scope().word());
-            insert.setString(6, key.tenantId().orElse(null));
-            insert.setArray(
-                    7,
-                    connection.createArrayOf(
-                            "text",
-                            key.permissions().stream().map(Permission::word).toArray()));
-            insert.setTimestamp(8, Timestamp.from(key.createdAt()));
-            insert.setTimestamp(9, key.expiresAt().map(Timestamp::from).orElse(null));
-            insert.setString(10, key.parent().map(ApiKey.Parent::id).orElse(null));
-            insert.executeUpdate();
-        }
+        update(
+                connection,
+                INSERT + onConflict,
+                key.id(),
+                Account.ONLY,
+                key.name(),
+                Secrets.hash(secret),
+                key.scope().word(),
+                key.tenantId(),
+                key.permissions().stream().map(Permission::word).toList(),
+                key.createdAt(),
+                key.expiresAt(),
+                key.parent().map(ApiKey.Parent::id));
     }
 
     /** The key that a client has sent. Empty if there is none such, or none any longer. */
     public CompletionStage<Optional<ApiKey>> find(String apiKey) {
-        byte[] hash = Secrets.hash(apiKey);
-        return valid("WHERE k.hash = ?", select -> select.setBytes(1, hash)).thenApply(ApiKeys::first);
+        return valid("WHERE k.hash = ?", Secrets.hash(apiKey)).thenApply(ApiKeys::first);
     }
 
     /** The same of one that has proved itself before and is known by its id since. */
     public CompletionStage<Optional<ApiKey>> findValid(String id) {
-        return valid("WHERE k.id = ?", select -> select.setString(1, id)).thenApply(ApiKeys::first);
+        return valid("WHERE k.id = ?", id).thenApply(ApiKeys::first);
     }
 
     /** Returns those of the ids whose keys are still valid. */
     public CompletionStage<Set<String>> stillValid(Set<String> ids) {
-        return valid(
-                        "WHERE k.id = ANY (?)",
-                        select -> select.setArray(1, select.getConnection().createArrayOf("text", ids.toArray())))
+        return valid("WHERE k.id = ANY (?)", ids)
                 .thenApply(keys -> keys.stream().map(ApiKey::id).collect(Collectors.toSet()));
     }
 
@@ -176,28 +168,21 @@ public final class ApiKeys {
         return keys.stream().findFirst();
     }
 
-    private interface Parameters {
-        void set(PreparedStatement select) throws SQLException;
-    }
-
     /** The keys of a tenant end when its deletion begins. The order of ids keeps two nodes from deadlocking. */
-    private CompletionStage<List<ApiKey>> valid(String condition, Parameters parameters) {
+    private CompletionStage<List<ApiKey>> valid(String condition, Object value) {
+        String select = SELECT + condition + " AND t.deleting IS NOT TRUE ORDER BY k.id";
         return sql.transaction(connection -> {
             Instant now = clock.instant();
-            try (PreparedStatement select =
-                    connection.prepareStatement(SELECT + condition + " AND t.deleting IS NOT TRUE ORDER BY k.id")) {
-                parameters.set(select);
-                List<ApiKey> found = keys(select).stream()
-                        .filter(key ->
-                                key.expiresAt().filter(end -> !end.isAfter(now)).isEmpty())
-                        .toList();
-                for (ApiKey key : found) {
-                    if (isOld(key.lastUsedAt(), now)) {
-                        used(connection, key.id(), now);
-                    }
+            List<ApiKey> found = query(connection, select, ApiKeys::key, value).stream()
+                    .filter(key ->
+                            key.expiresAt().filter(end -> !end.isAfter(now)).isEmpty())
+                    .toList();
+            for (ApiKey key : found) {
+                if (isOld(key.lastUsedAt(), now)) {
+                    update(connection, "UPDATE catalog.api_key SET last_used_at = ? WHERE id = ?", now, key.id());
                 }
-                return found;
             }
+            return found;
         });
     }
 
@@ -205,53 +190,17 @@ public final class ApiKeys {
         return lastUsedAt.filter(last -> last.plus(LAST_USED_STEP).isAfter(now)).isEmpty();
     }
 
-    private static void used(Connection connection, String id, Instant now) throws SQLException {
-        try (PreparedStatement update =
-                connection.prepareStatement("UPDATE catalog.api_key SET last_used_at = ? WHERE id = ?")) {
-            update.setTimestamp(1, Timestamp.from(now));
-            update.setString(2, id);
-            update.executeUpdate();
-        }
-    }
-
     /** One of those that there are, valid or not. */
     public CompletionStage<Optional<ApiKey>> get(String id) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(SELECT + "WHERE k.id = ?")) {
-                select.setString(1, id);
-                return keys(select).stream().findFirst();
-            }
-        });
+        return sql.first(SELECT + "WHERE k.id = ?", ApiKeys::key, id);
     }
 
     /** Oldest first; without the global ones for a key that is not global itself. */
     public CompletionStage<Page<ApiKey>> list(ApiKey reader, int limit, long offset) {
         String filter = "WHERE (? OR k.scope <> 'global')";
-        return sql.transaction(connection -> {
-            try (PreparedStatement count =
-                            connection.prepareStatement("SELECT count(*) FROM catalog.api_key k " + filter);
-                    PreparedStatement select = connection.prepareStatement(
-                            SELECT + filter + " ORDER BY k.created_at, k.id LIMIT ? OFFSET ?")) {
-                count.setBoolean(1, reader.scope() == Scope.GLOBAL);
-                select.setBoolean(1, reader.scope() == Scope.GLOBAL);
-                select.setInt(2, limit);
-                select.setLong(3, offset);
-                try (ResultSet total = count.executeQuery()) {
-                    total.next();
-                    return new Page<>(keys(select), total.getLong(1));
-                }
-            }
-        });
-    }
-
-    private static List<ApiKey> keys(PreparedStatement select) throws SQLException {
-        List<ApiKey> keys = new ArrayList<>();
-        try (ResultSet rows = select.executeQuery()) {
-            while (rows.next()) {
-                keys.add(key(rows));
-            }
-        }
-        return keys;
+        String select = SELECT + filter + " ORDER BY k.created_at, k.id";
+        String count = "SELECT count(*) FROM catalog.api_key k " + filter;
+        return sql.page(select, count, ApiKeys::key, limit, offset, reader.scope() == Scope.GLOBAL);
     }
 
     private static ApiKey key(ResultSet row) throws SQLException {
@@ -276,12 +225,6 @@ public final class ApiKeys {
 
     /** Takes effect with the next request that brings the key, and is final: see {@code revoked-keys.sql}. */
     public CompletionStage<Done> revoke(String id) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement delete = connection.prepareStatement("DELETE FROM catalog.api_key WHERE id = ?")) {
-                delete.setString(1, id);
-                delete.executeUpdate();
-                return Done.getInstance();
-            }
-        });
+        return sql.update("DELETE FROM catalog.api_key WHERE id = ?", id);
     }
 }

@@ -1,19 +1,18 @@
 package io.spg99.lifecycle.catalog;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static io.spg99.lifecycle.catalog.Queries.batch;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.Json;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /** The table of the audit log. */
@@ -78,112 +77,74 @@ public final class AuditRows {
     /** Looks up the names or ids in a path. It finds another key only if {@code caller} may see it. */
     public CompletionStage<Names> names(
             ApiKey caller, Optional<String> tenant, Optional<String> database, Optional<String> keyId) {
-        Object[] scopes = List.of(Scope.values()).stream()
+        List<String> scopes = Stream.of(Scope.values())
                 .filter(scope ->
                         caller.scope() == Scope.GLOBAL || (caller.scope() == Scope.ACCOUNT && scope != Scope.GLOBAL))
                 .map(Scope::word)
-                .toArray();
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(NAMES)) {
-                select.setString(1, keyId.orElse(null));
-                select.setArray(2, connection.createArrayOf("text", scopes));
-                for (int i = 0; i < 3; i++) {
-                    select.setString(3 + i, tenant.orElse(null));
-                    select.setString(6 + i, database.orElse(null));
-                }
-                try (ResultSet row = select.executeQuery()) {
-                    row.next();
-                    return new Names(
-                            Optional.ofNullable(row.getString(1)),
-                            Optional.ofNullable(row.getString(2)),
-                            Optional.ofNullable(row.getString(3)),
-                            Optional.ofNullable(row.getString(4)));
-                }
-            }
-        });
+                .toList();
+        Queries.Reader<Names> names = row -> new Names(
+                Optional.ofNullable(row.getString(1)),
+                Optional.ofNullable(row.getString(2)),
+                Optional.ofNullable(row.getString(3)),
+                Optional.ofNullable(row.getString(4)));
+        return sql.one(NAMES, names, keyId, scopes, tenant, tenant, tenant, database, database, database);
     }
 
     /** Adds entries, or raises the count of those that are stored already. Repeating it is harmless. */
     public CompletionStage<Done> write(List<Write> writes) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement insert = connection.prepareStatement(INSERT)) {
-                for (Write write : writes) {
-                    AuditEntry entry = write.entry();
-                    insert.setObject(1, write.id());
-                    insert.setTimestamp(2, Timestamp.from(write.at()));
-                    insert.setLong(3, write.count());
-                    insert.setString(4, entry.readers().word());
-                    insert.setBoolean(5, entry.anonymous());
-                    insert.setString(6, entry.tenantId().orElse(null));
-                    insert.setString(7, entry.tenant().orElse(null));
-                    insert.setString(8, Json.MAPPER.valueToTree(entry.body()).toString());
-                    insert.addBatch();
-                }
-                insert.executeBatch();
-                return Done.getInstance();
-            }
-        });
+        return sql.change(connection -> batch(
+                connection,
+                INSERT,
+                writes,
+                write -> List.of(
+                        write.id(),
+                        write.at(),
+                        write.count(),
+                        write.entry().readers().word(),
+                        write.entry().anonymous(),
+                        write.entry().tenantId(),
+                        write.entry().tenant(),
+                        Json.write(write.entry().body()))));
     }
 
     /** Deletes entries from before {@code oldest}, and all anonymous ones but the newest {@code anonymous}. */
     public CompletionStage<Done> prune(Instant oldest, int anonymous) {
-        return sql.transaction(connection -> {
+        return sql.change(connection -> {
             // Each control node does this, and skips the rows that another one is deleting.
-            try (PreparedStatement old = connection.prepareStatement("""
-                            DELETE FROM catalog.audit WHERE id = ANY (ARRAY(
-                                SELECT id FROM catalog.audit WHERE at < ? ORDER BY at LIMIT ?
-                                FOR UPDATE SKIP LOCKED))""");
-                    PreparedStatement surplus = connection.prepareStatement("""
-                            DELETE FROM catalog.audit WHERE id = ANY (ARRAY(
-                                SELECT id FROM catalog.audit WHERE anonymous AND id <=
-                                    (SELECT id FROM catalog.audit WHERE anonymous ORDER BY id DESC OFFSET ? LIMIT 1)
-                                FOR UPDATE SKIP LOCKED))""")) {
-                old.setTimestamp(1, Timestamp.from(oldest));
-                old.setInt(2, MOST_DELETED);
-                old.executeUpdate();
-                surplus.setInt(1, anonymous);
-                surplus.executeUpdate();
-                return Done.getInstance();
-            }
+            update(connection, """
+                    DELETE FROM catalog.audit WHERE id = ANY (ARRAY(
+                        SELECT id FROM catalog.audit WHERE at < ? ORDER BY at LIMIT ?
+                        FOR UPDATE SKIP LOCKED))""", oldest, MOST_DELETED);
+            update(connection, """
+                    DELETE FROM catalog.audit WHERE id = ANY (ARRAY(
+                        SELECT id FROM catalog.audit WHERE anonymous AND id <=
+                            (SELECT id FROM catalog.audit WHERE anonymous ORDER BY id DESC OFFSET ? LIMIT 1)
+                        FOR UPDATE SKIP LOCKED))""", anonymous);
         });
     }
 
     /** Returns the entries below the id {@code before} that {@code reader} may see, newest first. */
     public CompletionStage<List<ObjectNode>> list(ApiKey reader, Filter filter, long before, int limit) {
-        Conditions where = new Conditions();
-        where.add("id < ?", before);
+        Conditions wanted = new Conditions().and("id < ?", before);
         switch (reader.scope()) {
             case GLOBAL -> {}
-            case ACCOUNT -> where.add("readers <> ?", Scope.GLOBAL.word());
-            case TENANT -> {
-                where.add("readers = ?", Scope.TENANT.word());
-                where.add("tenant_id = ?", reader.tenantId().orElseThrow());
-            }
+            case ACCOUNT -> wanted.and("readers <> ?", Scope.GLOBAL.word());
+            case TENANT ->
+                wanted.and(
+                        "readers = ? AND tenant_id = ?",
+                        Scope.TENANT.word(),
+                        reader.tenantId().orElseThrow());
             case BRANCHES -> throw new IllegalArgumentException("a branch key cannot read the audit log");
         }
-        filter.since().ifPresent(time -> where.add("at >= ?", Timestamp.from(time)));
-        filter.until().ifPresent(time -> where.add("at < ?", Timestamp.from(time)));
-        filter.tenant().ifPresent(tenant -> where.add("(tenant = ? OR tenant_id = ?)", tenant));
-        filter.database().ifPresent(database -> where.add("body ->> 'database' = ?", database));
-        filter.key().ifPresent(key -> where.add("? IN (body ->> 'key_name', body ->> 'key_id')", key));
-        filter.action().ifPresent(action -> where.add("lower(body ->> 'action') = lower(?)", action));
-        filter.result().ifPresent(result -> where.add("body ->> 'result' = ?", result));
-        return sql.transaction(connection -> {
-            try (PreparedStatement select =
-                    connection.prepareStatement("SELECT id, at, tenant, body, count FROM catalog.audit WHERE "
-                            + String.join(" AND ", where.texts) + " ORDER BY id DESC LIMIT " + limit)) {
-                for (int i = 0; i < where.values.size(); i++) {
-                    select.setObject(i + 1, where.values.get(i));
-                }
-                List<ObjectNode> found = new ArrayList<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        found.add(json(rows));
-                    }
-                }
-                return found;
-            }
-        });
+        wanted.andIfPresent("at >= ?", filter.since())
+                .andIfPresent("at < ?", filter.until())
+                .andIfPresent("(tenant = ? OR tenant_id = ?)", filter.tenant())
+                .andIfPresent("body ->> 'database' = ?", filter.database())
+                .andIfPresent("? IN (body ->> 'key_name', body ->> 'key_id')", filter.key())
+                .andIfPresent("lower(body ->> 'action') = lower(?)", filter.action())
+                .andIfPresent("body ->> 'result' = ?", filter.result());
+        String select = "SELECT id, at, tenant, body, count FROM catalog.audit" + wanted.where();
+        return sql.query(select + " ORDER BY id DESC LIMIT " + limit, AuditRows::json, wanted.values());
     }
 
     private static ObjectNode json(ResultSet row) throws SQLException {
@@ -192,23 +153,7 @@ public final class AuditRows {
                 .put("id", row.getLong("id"))
                 .put("at", row.getTimestamp("at").toInstant().toString())
                 .put("tenant", row.getString("tenant"));
-        try {
-            json.setAll((ObjectNode) Json.MAPPER.readTree(row.getString("body")));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("an audit entry is not valid JSON: id=" + row.getLong("id"), e);
-        }
+        json.setAll(Json.read(row.getString("body"), ObjectNode.class));
         return json.put("count", row.getLong("count"));
-    }
-
-    private static final class Conditions {
-        private final List<String> texts = new ArrayList<>();
-        private final List<Object> values = new ArrayList<>();
-
-        /** Each parameter in {@code text} gets the same value. */
-        void add(String text, Object value) {
-            texts.add(text);
-            values.addAll(
-                    Collections.nCopies((int) text.chars().filter(c -> c == '?').count(), value));
-        }
     }
 }

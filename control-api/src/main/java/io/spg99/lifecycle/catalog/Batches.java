@@ -68,20 +68,16 @@ final class Batches<T> {
             return;
         }
         List<T> values = batch.stream().map(Item::value).toList();
-        sql.<Done>transaction(connection -> {
-                    writer.write(connection, values);
-                    return Done.getInstance();
-                })
-                .whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        batch.forEach(item -> item.written().complete(done));
-                    } else if (batch.size() > 1 && isSpoilt(failure)) {
-                        oneByOne(batch);
-                    } else {
-                        batch.forEach(item -> item.written().completeExceptionally(failure));
-                    }
-                    write();
-                });
+        sql.change(connection -> writer.write(connection, values)).whenComplete((done, failure) -> {
+            if (failure == null) {
+                batch.forEach(item -> item.written().complete(done));
+            } else if (batch.size() > 1 && isSpoilt(failure)) {
+                oneByOne(batch);
+            } else {
+                batch.forEach(item -> item.written().completeExceptionally(failure));
+            }
+            write();
+        });
     }
 
     private synchronized List<Item<T>> next() {

@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -43,28 +43,17 @@ public final class BranchPasswords {
 
     /** Returns empty if the database is not a branch, or is gone. */
     public CompletionStage<Optional<Credentials>> find(DatabaseSpec database) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?")) {
-                select.setString(1, database.databaseId());
-                try (ResultSet rows = select.executeQuery()) {
-                    return rows.next()
-                            ? Optional.of(new Credentials(
-                                    database.roleName(),
-                                    masterKey.open(rows.getBytes(1), place(database.databaseId()))))
-                            : Optional.<Credentials>empty();
-                }
-            }
-        });
+        return sql.first(
+                "SELECT sealed_password FROM catalog.branch_password WHERE database_id = ?",
+                row -> new Credentials(
+                        database.roleName(), masterKey.open(row.getBytes(1), place(database.databaseId()))),
+                database.databaseId());
     }
 
     /** Replaces the password for new logins. Returns empty if the database is not a branch, or is gone. */
     public CompletionStage<Optional<Credentials>> rotate(DatabaseSpec database) {
-        return sql.transaction(connection -> write(
-                        connection,
-                        database,
-                        "UPDATE catalog.branch_password SET sealed_password = ?, verifier = ? WHERE database_id = ?"))
-                .whenComplete((done, failure) -> logins.written(failure));
+        String command = "UPDATE catalog.branch_password SET sealed_password = ?, verifier = ? WHERE database_id = ?";
+        return logins.transaction(connection -> write(connection, database, command));
     }
 
     /** Makes a password and stores it with {@code command}. Returns empty if that has changed no row. */
@@ -75,14 +64,11 @@ public final class BranchPasswords {
             return Optional.empty();
         }
         String password = secrets.password();
-        try (PreparedStatement write = connection.prepareStatement(command)) {
-            write.setBytes(1, masterKey.seal(connection, password, place(branch.databaseId())));
-            write.setString(2, ofTenant.get().withPassword(password).toStored());
-            write.setString(3, branch.databaseId());
-            return write.executeUpdate() == 0
-                    ? Optional.empty()
-                    : Optional.of(new Credentials(branch.roleName(), password));
-        }
+        byte[] sealed = masterKey.seal(connection, password, place(branch.databaseId()));
+        String verifier = ofTenant.get().withPassword(password).toStored();
+        return update(connection, command, sealed, verifier, branch.databaseId()) == 0
+                ? Optional.empty()
+                : Optional.of(new Credentials(branch.roleName(), password));
     }
 
     private static String place(String databaseId) {

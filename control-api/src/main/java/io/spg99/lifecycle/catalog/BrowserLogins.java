@@ -1,14 +1,14 @@
 package io.spg99.lifecycle.catalog;
 
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.Timestamp;
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.HashSet;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,19 +75,10 @@ public final class BrowserLogins {
 
     /** Ends a session on all nodes. */
     public CompletionStage<Done> end(Session session) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement clean =
-                            connection.prepareStatement("DELETE FROM catalog.ended_session WHERE expires_at < ?");
-                    PreparedStatement insert =
-                            connection.prepareStatement("INSERT INTO catalog.ended_session (id, expires_at)"
-                                    + " VALUES (?, ?) ON CONFLICT DO NOTHING")) {
-                clean.setTimestamp(1, Timestamp.from(clock.instant()));
-                clean.executeUpdate();
-                insert.setString(1, session.id());
-                insert.setTimestamp(2, Timestamp.from(session.expiresAt()));
-                insert.executeUpdate();
-                return Done.getInstance();
-            }
+        String insert = "INSERT INTO catalog.ended_session (id, expires_at) VALUES (?, ?) ON CONFLICT DO NOTHING";
+        return sql.change(connection -> {
+            update(connection, "DELETE FROM catalog.ended_session WHERE expires_at < ?", clock.instant());
+            update(connection, insert, session.id(), session.expiresAt());
         });
     }
 
@@ -96,57 +87,28 @@ public final class BrowserLogins {
         if (sessions.isEmpty()) {
             return CompletableFuture.completedStage(Set.of());
         }
-        return sql.transaction(connection -> {
-            Set<String> ended = new HashSet<>();
-            try (PreparedStatement select =
-                    connection.prepareStatement("SELECT id FROM catalog.ended_session WHERE id = ANY (?)")) {
-                select.setArray(
-                        1,
-                        connection.createArrayOf(
-                                "text", sessions.stream().map(Session::id).toArray()));
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        ended.add(rows.getString(1));
-                    }
-                }
-            }
-            return sessions.stream()
-                    .filter(session -> isUnexpired(session) && !ended.contains(session.id()))
-                    .collect(Collectors.toSet());
-        });
+        List<String> ids = sessions.stream().map(Session::id).toList();
+        return sql.query("SELECT id FROM catalog.ended_session WHERE id = ANY (?)", TEXT, ids)
+                .thenApply(ended -> sessions.stream()
+                        .filter(session -> isUnexpired(session) && !ended.contains(session.id()))
+                        .collect(Collectors.toSet()));
     }
 
     /** A word that logs a browser in, once, within some hours. */
     public CompletionStage<String> link(ApiKey key) {
         String word = secrets.id() + secrets.id();
         Instant now = clock.instant();
+        String insert = "INSERT INTO catalog.login_link (hash, key_id, expires_at) VALUES (?, ?, ?)";
         return sql.transaction(connection -> {
-            try (PreparedStatement clean =
-                            connection.prepareStatement("DELETE FROM catalog.login_link WHERE expires_at < ?");
-                    PreparedStatement insert = connection.prepareStatement(
-                            "INSERT INTO catalog.login_link (hash, key_id, expires_at) VALUES (?, ?, ?)")) {
-                clean.setTimestamp(1, Timestamp.from(now));
-                clean.executeUpdate();
-                insert.setBytes(1, Secrets.hash(word));
-                insert.setString(2, key.id());
-                insert.setTimestamp(3, Timestamp.from(now.plus(LINK)));
-                insert.executeUpdate();
-                return word;
-            }
+            update(connection, "DELETE FROM catalog.login_link WHERE expires_at < ?", now);
+            update(connection, insert, Secrets.hash(word), key.id(), now.plus(LINK));
+            return word;
         });
     }
 
     /** Id of the key that such a word was made for; empty the second time. */
     public CompletionStage<Optional<String>> use(String word) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement delete = connection.prepareStatement(
-                    "DELETE FROM catalog.login_link WHERE hash = ? AND expires_at > ? RETURNING key_id")) {
-                delete.setBytes(1, Secrets.hash(word));
-                delete.setTimestamp(2, Timestamp.from(clock.instant()));
-                try (ResultSet row = delete.executeQuery()) {
-                    return row.next() ? Optional.of(row.getString(1)) : Optional.<String>empty();
-                }
-            }
-        });
+        String delete = "DELETE FROM catalog.login_link WHERE hash = ? AND expires_at > ? RETURNING key_id";
+        return sql.first(delete, TEXT, Secrets.hash(word), clock.instant());
     }
 }

@@ -3,11 +3,7 @@ package io.spg99.lifecycle.catalog;
 import io.spg99.gateway.login.TenantDirectory;
 import java.security.SecureRandom;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.sql.Timestamp;
 import java.time.Clock;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -79,9 +75,7 @@ public final class Catalog implements AutoCloseable {
 
     /** Of the tables that are there. */
     public static int version(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            return Migrations.version(statement);
-        }
+        return Migrations.version(connection);
     }
 
     /** Makes the tables of that version, for the content of older ones; {@link #open} does the rest. */
@@ -90,56 +84,48 @@ public final class Catalog implements AutoCloseable {
     }
 
     /**
-     * Raises the catalog's version so that programs without branches refuse to start on it. Call it before a timeline
-     * is made that shares layers with another, because their garbage collector would delete those layers. It cannot be
-     * undone, and repeating it is harmless.
+     * Raises the catalog's version, so that programs without this format refuse to start on it. It cannot be undone,
+     * and repeating it is harmless. {@link Feature#require} also checks the members.
      */
+    public CompletionStage<Done> require(Format format) {
+        return sql.change(connection -> Migrations.record(connection, format));
+    }
+
+    /** Whether programs without this format refuse to start. */
+    public CompletionStage<Boolean> requires(Format format) {
+        return sql.transaction(connection -> version(connection) >= format.catalogVersion());
+    }
+
+    /** Requires format 3. Call it before a timeline is made that shares layers with another. */
     public CompletionStage<Done> refuseOlderPrograms() {
-        return sql.transaction(connection -> {
-            Migrations.refuseOlderPrograms(connection);
-            return Done.getInstance();
-        });
+        return require(Format.V3);
     }
 
     /** Whether timelines may share layers, as recorded by a branch or by {@link #refuseOlderPrograms}. */
     public CompletionStage<Boolean> refusesOlderPrograms() {
-        return sql.transaction(connection -> version(connection) >= Migrations.SHARED_LAYERS);
+        return requires(Format.V3);
     }
 
-    /** Like {@link #refuseOlderPrograms}, for all programs that do not know format 5. */
     public CompletionStage<Done> requireFormat5() {
-        return sql.transaction(connection -> {
-            Migrations.record(connection, Migrations.FORMAT_5);
-            return Done.getInstance();
-        });
+        return require(Format.V5);
     }
 
     public CompletionStage<Boolean> requiresFormat5() {
-        return sql.transaction(connection -> version(connection) >= Migrations.FORMAT_5);
+        return requires(Format.V5);
     }
 
-    /** Like {@link #refuseOlderPrograms}, for all programs that do not know format 7. */
     public CompletionStage<Done> requireFormat7() {
-        return sql.transaction(connection -> {
-            Migrations.record(connection, Migrations.FORMAT_7);
-            return Done.getInstance();
-        });
+        return require(Format.V7);
     }
 
     public CompletionStage<Boolean> requiresFormat7() {
-        return sql.transaction(connection -> version(connection) >= Migrations.FORMAT_7);
+        return requires(Format.V7);
     }
 
     private CompletionStage<Done> ensureAccount(Clock clock) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.account"
-                    + " (id, plan, created_at) VALUES (?, 'standard_payg', ?) ON CONFLICT (id) DO NOTHING")) {
-                insert.setString(1, Account.ONLY);
-                insert.setTimestamp(2, Timestamp.from(clock.instant()));
-                insert.executeUpdate();
-                return Done.getInstance();
-            }
-        });
+        return sql.update("""
+                INSERT INTO catalog.account (id, plan, created_at) VALUES (?, 'standard_payg', ?)
+                ON CONFLICT (id) DO NOTHING""", Account.ONLY, clock.instant());
     }
 
     /** For tests that read the statistics of the catalog's own connections. */
@@ -275,48 +261,27 @@ public final class Catalog implements AutoCloseable {
     }
 
     public CompletionStage<Account> account() {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT id, plan, email, name, company, created_at FROM catalog.account WHERE id = ?")) {
-                select.setString(1, Account.ONLY);
-                try (ResultSet rows = select.executeQuery()) {
-                    rows.next();
-                    return new Account(
-                            rows.getString(1),
-                            rows.getString(2),
-                            Optional.ofNullable(rows.getString(3)),
-                            Optional.ofNullable(rows.getString(4)),
-                            Optional.ofNullable(rows.getString(5)),
-                            rows.getTimestamp(6).toInstant());
-                }
-            }
-        });
+        return sql.one(
+                "SELECT id, plan, email, name, company, created_at FROM catalog.account WHERE id = ?",
+                row -> new Account(
+                        row.getString(1),
+                        row.getString(2),
+                        Optional.ofNullable(row.getString(3)),
+                        Optional.ofNullable(row.getString(4)),
+                        Optional.ofNullable(row.getString(5)),
+                        row.getTimestamp(6).toInstant()),
+                Account.ONLY);
     }
 
     /** Replaces what is known of whom to write to. */
     public CompletionStage<Account> contact(Optional<String> email, Optional<String> name, Optional<String> company) {
-        return sql.<Done>transaction(connection -> {
-                    try (PreparedStatement update = connection.prepareStatement(
-                            "UPDATE catalog.account SET email = ?, name = ?, company = ? WHERE id = ?")) {
-                        update.setString(1, email.orElse(null));
-                        update.setString(2, name.orElse(null));
-                        update.setString(3, company.orElse(null));
-                        update.setString(4, Account.ONLY);
-                        update.executeUpdate();
-                        return Done.getInstance();
-                    }
-                })
-                .thenCompose(done -> account());
+        String update = "UPDATE catalog.account SET email = ?, name = ?, company = ? WHERE id = ?";
+        return sql.update(update, email, name, company, Account.ONLY).thenCompose(done -> account());
     }
 
     /** Whether the catalog answers, for health checks. */
     public CompletionStage<Done> ping() {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT 1")) {
-                select.execute();
-                return Done.getInstance();
-            }
-        });
+        return sql.update("SELECT 1");
     }
 
     @Override

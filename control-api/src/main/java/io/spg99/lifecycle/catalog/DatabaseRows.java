@@ -1,6 +1,16 @@
 package io.spg99.lifecycle.catalog;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static io.spg99.lifecycle.catalog.Queries.NUMBER;
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.batch;
+import static io.spg99.lifecycle.catalog.Queries.exists;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.map;
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.queryPlannedEachTime;
+import static io.spg99.lifecycle.catalog.Queries.update;
+import static io.spg99.lifecycle.catalog.Queries.updateUnique;
+
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.log.LogLine;
@@ -14,28 +24,28 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.OperationReport;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
 import java.time.Clock;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import org.apache.pekko.Done;
 
 /** The catalog's table of databases, with their tenants and their last reported state. */
 public final class DatabaseRows implements DatabaseCatalog {
 
     /** With a join, the planner would read all tenants for one page of databases. */
-    static final String SELECT = "SELECT d.id, d.spec, d.state, d.view, d.created_at, d.name,"
-            + " (SELECT deleting FROM catalog.tenant WHERE id = d.tenant_id) AS deleting FROM catalog.database d ";
+    private static final String COLUMNS = "SELECT d.id, d.spec, d.state, d.view, d.created_at, d.name,"
+            + " (SELECT deleting FROM catalog.tenant WHERE id = d.tenant_id) AS deleting";
+
+    /** Includes the hidden rows. */
+    static final String SELECT = COLUMNS + " FROM catalog.database d ";
+
+    private static final String SELECT_LISTED = COLUMNS + " FROM catalog.listed_database d ";
 
     private final Sql sql;
     private final Clock clock;
@@ -108,51 +118,36 @@ public final class DatabaseRows implements DatabaseCatalog {
                 spec, allowedAddresses, connection -> SiblingRows.insert(connection, spec.databaseId(), attributes));
     }
 
-    /** Writes further rows of a new database, in the same transaction. */
-    private interface FurtherRows {
-        void write(Connection connection) throws SQLException;
-    }
-
-    private CompletionStage<Done> insert(DatabaseSpec spec, List<String> allowedAddresses, FurtherRows further) {
-        return sql.transaction(connection -> {
-                    try (PreparedStatement tenant = connection.prepareStatement(
-                                    "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE");
-                            PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.database"
-                                    + " (id, tenant_id, name, spec, state, generation, created_at)"
-                                    + " VALUES (?, ?, ?, ?::jsonb, ?, 1, ?)")) {
-                        if (!SiblingRows.MAINTENANCE.contains(spec.name())) {
-                            Plan.checkRoom(connection, "database");
-                        }
-                        tenant.setString(1, spec.tenantId());
-                        try (ResultSet rows = tenant.executeQuery()) {
-                            if (!rows.next()) {
-                                throw new CatalogConflict("the tenant is being deleted: use another one");
-                            }
-                        }
-                        insert.setString(1, spec.databaseId());
-                        insert.setString(2, spec.tenantId());
-                        insert.setString(3, spec.name());
-                        insert.setString(4, write(spec));
-                        insert.setString(5, Lifecycle.CREATING.word());
-                        insert.setTimestamp(6, Timestamp.from(clock.instant()));
-                        insert.executeUpdate();
-                        if (!allowedAddresses.isEmpty()) {
-                            AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
-                        }
-                        further.write(connection);
-                        if (spec.from().isPresent()) {
-                            Migrations.refuseOlderPrograms(connection);
-                        }
-                        UsageRows.begin(connection, spec, clock.instant());
-                        return Done.getInstance();
-                    } catch (SQLException e) {
-                        if (Sql.isDuplicate(e)) {
-                            throw nameTaken(spec.name());
-                        }
-                        throw e;
-                    }
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
+    /** @param further writes further rows of the new database, in the same transaction */
+    private CompletionStage<Done> insert(DatabaseSpec spec, List<String> allowedAddresses, Sql.Change further) {
+        return logins.change(connection -> {
+            if (!SiblingRows.MAINTENANCE.contains(spec.name())) {
+                Plan.checkRoom(connection, "database");
+            }
+            String tenant = "SELECT FROM catalog.tenant WHERE id = ? AND NOT deleting FOR SHARE";
+            if (!exists(connection, tenant, spec.tenantId())) {
+                throw new CatalogConflict("the tenant is being deleted: use another one");
+            }
+            updateUnique(
+                    connection,
+                    () -> nameTaken(spec.name()),
+                    "INSERT INTO catalog.database (id, tenant_id, name, spec, state, generation, created_at)"
+                            + " VALUES (?, ?, ?, ?::jsonb, ?, 1, ?)",
+                    spec.databaseId(),
+                    spec.tenantId(),
+                    spec.name(),
+                    Json.write(spec),
+                    Lifecycle.CREATING.word(),
+                    clock.instant());
+            if (!allowedAddresses.isEmpty()) {
+                AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
+            }
+            further.run(connection);
+            if (spec.from().isPresent()) {
+                Migrations.record(connection, Feature.HISTORY.format());
+            }
+            UsageRows.begin(connection, spec, clock.instant());
+        });
     }
 
     /** Returns why the plan allows no further database, if that is so. The insertion of one checks this again. */
@@ -178,28 +173,15 @@ public final class DatabaseRows implements DatabaseCatalog {
      * database has neither name.
      */
     public CompletionStage<Done> rename(String databaseId, String from, String to) {
-        return sql.<Done>transaction(connection -> {
-                    try (PreparedStatement update = connection.prepareStatement("""
-                            UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
-                            WHERE id = ? AND name IN (?, ?)""")) {
-                        update.setString(1, to);
-                        update.setString(2, to);
-                        update.setString(3, databaseId);
-                        update.setString(4, from);
-                        update.setString(5, to);
-                        if (update.executeUpdate() == 0) {
-                            throw new CatalogConflict("another request has renamed or deleted \"" + from + "\"");
-                        }
-                    } catch (SQLException e) {
-                        if (Sql.isDuplicate(e)) {
-                            throw nameTaken(to);
-                        }
-                        throw e;
-                    }
-                    UsageRows.rename(connection, databaseId, to);
-                    return Done.getInstance();
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
+        String rename = """
+                UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
+                WHERE id = ? AND name IN (?, ?)""";
+        return logins.change(connection -> {
+            if (updateUnique(connection, () -> nameTaken(to), rename, to, to, databaseId, from, to) == 0) {
+                throw new CatalogConflict("another request has renamed or deleted \"" + from + "\"");
+            }
+            UsageRows.rename(connection, databaseId, to);
+        });
     }
 
     /** Completes when every Gateway checks logins against what the catalog had before this call. */
@@ -230,49 +212,30 @@ public final class DatabaseRows implements DatabaseCatalog {
             Optional<ApiKey> branchKey,
             int limit,
             long offset) {
-        StringBuilder where = new StringBuilder("WHERE d.tenant_id = ? AND d.name IS NOT NULL");
-        List<Object> values = new ArrayList<>(List.of(tenantId));
-        BiConsumer<String, List<String>> require = (condition, given) -> {
-            where.append(" AND ").append(condition);
-            values.addAll(given);
-        };
-        state.ifPresent(wanted -> require.accept(ImportRows.hasState(wanted), List.of(wanted.word())));
-        parent.ifPresent(wanted -> require.accept("""
+        Conditions wanted = new Conditions().and("d.tenant_id = ?", tenantId);
+        state.ifPresent(shown -> wanted.and(ImportRows.hasState(shown), shown.word()));
+        wanted.andIfPresent("""
                 ? IN (coalesce(d.view ->> 'parent_id', d.spec #>> '{from,source,databaseId}'),
-                      coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}'))""", List.of(wanted)));
-        branchKey.ifPresent(key -> require.accept(
+                      coalesce(d.view ->> 'parent', d.spec #>> '{from,source,databaseName}'))""", parent);
+        branchKey.ifPresent(key -> wanted.and(
                 "d.id IN (SELECT database_id FROM catalog.key_branch WHERE key_name = ? AND parent_id = ?)",
-                List.of(key.name(), key.parent().map(ApiKey.Parent::id).orElse(""))));
-        boolean all = values.size() == 1;
+                key.name(),
+                key.parent().map(ApiKey.Parent::id).orElse("")));
+        String select = SELECT_LISTED + wanted.where() + " ORDER BY d.created_at, d.id LIMIT ? OFFSET ?";
+        String count = "SELECT count(*) FROM catalog.listed_database d" + wanted.where();
+        boolean all = wanted.values().length == 1;
         return sql.transaction(connection -> new Page<>(
-                Queries.queryPlannedEachTime(
-                        connection,
-                        SELECT + where + " ORDER BY d.created_at, d.id LIMIT " + limit + " OFFSET " + offset,
-                        DatabaseRows::row,
-                        values.toArray()),
+                queryPlannedEachTime(connection, select, DatabaseRows::row, wanted.values(limit, offset)),
                 all
                         ? Tallies.amount(connection, Tallies.databases(Optional.of(tenantId)))
-                        : Queries.queryPlannedEachTime(
-                                        connection,
-                                        "SELECT count(*) FROM catalog.database d " + where,
-                                        row -> row.getLong(1),
-                                        values.toArray())
+                        : queryPlannedEachTime(connection, count, NUMBER, wanted.values())
                                 .getFirst()));
     }
 
     /** The id comes first, because a branch key could otherwise divert requests by naming a branch like its parent's id. */
     public CompletionStage<Optional<DatabaseRow>> find(String tenantId, String nameOrId) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    SELECT + "WHERE d.tenant_id = ? AND d.name IS NOT NULL AND (d.name = ? OR d.id = ?)"
-                            + " ORDER BY (d.id = ?) DESC LIMIT 1")) {
-                select.setString(1, tenantId);
-                select.setString(2, nameOrId);
-                select.setString(3, nameOrId);
-                select.setString(4, nameOrId);
-                return rows(select).stream().findFirst();
-            }
-        });
+        String where = "WHERE d.tenant_id = ? AND (d.name = ? OR d.id = ?) ORDER BY (d.id = ?) DESC LIMIT 1";
+        return sql.first(SELECT_LISTED + where, DatabaseRows::row, tenantId, nameOrId, nameOrId, nameOrId);
     }
 
     /** Returns the name of each of these databases that exists, by its id. */
@@ -280,74 +243,53 @@ public final class DatabaseRows implements DatabaseCatalog {
         if (databaseIds.isEmpty()) {
             return CompletableFuture.completedStage(Map.of());
         }
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT id, name FROM catalog.database WHERE id = ANY (?) AND name IS NOT NULL")) {
-                select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
-                Map<String, String> names = new HashMap<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        names.put(rows.getString(1), rows.getString(2));
-                    }
-                }
-                return names;
-            }
-        });
+        String select = "SELECT id, name FROM catalog.listed_database WHERE id = ANY (?)";
+        return sql.transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
     }
 
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
     public CompletionStage<Set<String>> builds() {
-        return sql.transaction(connection -> Tallies.byBuild(connection).keySet());
+        return sql.transaction(connection -> Tallies.by(connection, "build").keySet());
     }
 
     /** Returns the databases whose actors have work to do, in the order of their ids after {@code afterId}. A view without
      * a retention was written by an earlier release, which did not archive the end of the WAL.
      */
     CompletionStage<List<DatabaseRow>> unsettled(String afterId, int limit) {
+        String select = SELECT + """
+                WHERE d.id > ? AND d.id = ANY (ARRAY(
+                    SELECT id FROM catalog.listed_database WHERE state <> 'stopped' AND state <> 'error'
+                    UNION ALL
+                    SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
+                    UNION ALL
+                    SELECT id FROM catalog.database WHERE view ->> 'history_retention' IS NULL
+                    UNION ALL
+                    SELECT id FROM catalog.database WHERE view ->> 'name' <> name
+                    UNION ALL
+                    SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
+                    UNION ALL
+                    SELECT own.id FROM catalog.tenant going JOIN catalog.listed_database own ON own.tenant_id = going.id
+                    WHERE going.deleting))
+                ORDER BY d.id LIMIT ?""";
         return sql.transaction(connection -> {
             // The planner has no statistics for the conditions of the partial indexes, and expects most rows to match.
-            Queries.update(connection, "SET LOCAL enable_seqscan = off");
-            try (PreparedStatement select = connection.prepareStatement(SELECT + """
-                    WHERE d.id > ? AND d.id = ANY (ARRAY(
-                        SELECT id FROM catalog.database WHERE state <> 'stopped' AND state <> 'error' AND name IS NOT NULL
-                        UNION ALL
-                        SELECT id FROM catalog.database WHERE view ->> 'history_due_at' <= ?
-                        UNION ALL
-                        SELECT id FROM catalog.database WHERE view ->> 'history_retention' IS NULL
-                        UNION ALL
-                        SELECT id FROM catalog.database WHERE view ->> 'name' <> name
-                        UNION ALL
-                        SELECT database_id FROM catalog.operation WHERE state = 'running' AND sequence IS NOT NULL
-                        UNION ALL
-                        SELECT own.id FROM catalog.tenant going JOIN catalog.database own ON own.tenant_id = going.id
-                        WHERE going.deleting AND own.name IS NOT NULL))
-                    ORDER BY d.id LIMIT ?""")) {
-                select.setString(1, afterId);
-                // Times in a view are ISO 8601 in UTC, so they sort as text to the second.
-                select.setString(2, clock.instant().toString());
-                select.setInt(3, limit);
-                return rows(select);
-            }
+            update(connection, "SET LOCAL enable_seqscan = off");
+            // Times in a view are ISO 8601 in UTC, so they sort as text to the second.
+            return query(
+                    connection,
+                    select,
+                    DatabaseRows::row,
+                    afterId,
+                    clock.instant().toString(),
+                    limit);
         });
     }
 
     /** Returns the ids of the databases that have an enabled subscription, in their order after {@code afterId}. */
     CompletionStage<List<String>> subscribers(String afterId, int limit) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    "SELECT id FROM catalog.subscriber JOIN catalog.database ON id = database_id"
-                            + " WHERE database_id > ? AND name IS NOT NULL ORDER BY database_id LIMIT ?")) {
-                select.setString(1, afterId);
-                select.setInt(2, limit);
-                List<String> ids = new ArrayList<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        ids.add(rows.getString(1));
-                    }
-                }
-                return ids;
-            }
-        });
+        return sql.query("""
+                SELECT id FROM catalog.subscriber JOIN catalog.listed_database ON id = database_id
+                WHERE database_id > ? ORDER BY database_id LIMIT ?""", TEXT, afterId, limit);
     }
 
     @Override
@@ -355,31 +297,15 @@ public final class DatabaseRows implements DatabaseCatalog {
         String change = subscribed
                 ? "INSERT INTO catalog.subscriber SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING"
                 : "DELETE FROM catalog.subscriber WHERE database_id = ?";
-        return sql.transaction(connection -> {
-            try (PreparedStatement statement = connection.prepareStatement(change)) {
-                statement.setString(1, databaseId);
-                statement.executeUpdate();
-                return Done.getInstance();
-            }
-        });
-    }
-
-    static List<DatabaseRow> rows(PreparedStatement select) throws SQLException {
-        List<DatabaseRow> found = new ArrayList<>();
-        try (ResultSet rows = select.executeQuery()) {
-            while (rows.next()) {
-                found.add(row(rows));
-            }
-        }
-        return found;
+        return sql.update(change, databaseId);
     }
 
     static DatabaseRow row(ResultSet row) throws SQLException {
         String view = row.getString("view");
         return new DatabaseRow(
-                read(row.getString("spec"), DatabaseSpec.class),
+                Json.read(row.getString("spec"), DatabaseSpec.class),
                 row.getString("state"),
-                view == null ? Optional.empty() : Optional.of(read(view, DatabaseView.class)),
+                view == null ? Optional.empty() : Optional.of(Json.read(view, DatabaseView.class)),
                 row.getTimestamp("created_at").toInstant(),
                 row.getBoolean("deleting"),
                 row.getString("name") == null);
@@ -427,21 +353,13 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     private static void project(Connection connection, List<Projection> batch) throws SQLException {
-        try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.database"
-                + " SET state = ?, generation = ?, view = ?::jsonb, sequence = ?"
-                + " WHERE id = ? AND sequence <= ?")) {
-            for (Projection one : batch) {
-                DatabaseView view = one.view();
-                update.setString(1, view.state());
-                update.setInt(2, view.generation());
-                update.setString(3, write(view));
-                update.setLong(4, one.sequence());
-                update.setString(5, view.id());
-                update.setLong(6, one.sequence());
-                update.addBatch();
-            }
-            update.executeBatch();
-        }
+        String update = "UPDATE catalog.database SET state = ?, generation = ?, view = ?::jsonb, sequence = ?"
+                + " WHERE id = ? AND sequence <= ?";
+        batch(connection, update, batch, one -> {
+            DatabaseView view = one.view();
+            return List.of(
+                    view.state(), view.generation(), Json.write(view), one.sequence(), view.id(), one.sequence());
+        });
         for (Projection one : batch) {
             OperationRows.project(connection, one.view().id(), one.sequence(), one.operations());
         }
@@ -496,46 +414,26 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> remove(String databaseId) {
-        return sql.<Done>transaction(connection -> {
-                    Tenants.lockOwnerOf(connection, databaseId);
-                    boolean wasKept = DeletedRows.wasKept(connection, databaseId);
-                    RepeatedDeletions.beforePurge(connection, databaseId);
-                    try (PreparedStatement delete = connection.prepareStatement(
-                            "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id, name")) {
-                        delete.setString(1, databaseId);
-                        try (ResultSet rows = delete.executeQuery()) {
-                            if (rows.next()) {
-                                Tenants.removeIfEmpty(connection, rows.getString(1));
-                                if (rows.getString(2) != null) {
-                                    UsageRows.end(connection, databaseId, clock.instant());
-                                }
-                                OperationRows.cancelAll(connection, databaseId);
-                            }
-                        }
-                        if (wasKept) {
-                            DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
-                        }
-                        return Done.getInstance();
-                    }
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
-    }
-
-    private static String write(Object value) {
-        try {
-            return Json.MAPPER.writeValueAsString(value);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(
-                    "not written as JSON: type=" + value.getClass().getSimpleName(), e);
-        }
-    }
-
-    static <T> T read(String json, Class<T> type) {
-        try {
-            return Json.MAPPER.readValue(json, type);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(
-                    "the catalog holds a value that this version cannot read: type=" + type.getSimpleName(), e);
-        }
+        return logins.change(connection -> {
+            Tenants.lockOwnerOf(connection, databaseId);
+            boolean wasKept = DeletedRows.wasKept(connection, databaseId);
+            RepeatedDeletions.beforePurge(connection, databaseId);
+            record Removed(String tenantId, boolean wasListed) {}
+            Optional<Removed> removed = first(
+                    connection,
+                    "DELETE FROM catalog.database WHERE id = ? RETURNING tenant_id, name",
+                    row -> new Removed(row.getString(1), row.getString(2) != null),
+                    databaseId);
+            if (removed.isPresent()) {
+                Tenants.removeIfEmpty(connection, removed.get().tenantId());
+                if (removed.get().wasListed()) {
+                    UsageRows.end(connection, databaseId, clock.instant());
+                }
+                OperationRows.cancelAll(connection, databaseId);
+            }
+            if (wasKept) {
+                DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
+            }
+        });
     }
 }

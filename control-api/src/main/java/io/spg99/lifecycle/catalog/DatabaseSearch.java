@@ -1,18 +1,19 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.queryPlannedEachTime;
+
 import io.spg99.lifecycle.database.Lifecycle;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /** The databases of all tenants in one list, found by a part of their names. */
 public final class DatabaseSearch {
@@ -68,38 +69,6 @@ public final class DatabaseSearch {
         }
     }
 
-    /** Conditions that are asked for, and no others: PostgreSQL finds more in its indexes then. */
-    private static final class Filter {
-        private final List<String> conditions = new ArrayList<>(List.of("d.name IS NOT NULL"));
-        private final List<String> values = new ArrayList<>();
-
-        static Filter of(Question question) {
-            Filter filter = new Filter();
-            question.tenantId().ifPresent(tenant -> filter.add("d.tenant_id = ?", tenant));
-            if (!question.text().isEmpty()) {
-                filter.add("strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0", question.text());
-            }
-            return filter;
-        }
-
-        void add(String condition, String value) {
-            conditions.add(condition);
-            values.add(value);
-        }
-
-        String where() {
-            return " WHERE " + String.join(" AND ", conditions);
-        }
-
-        /** @return number of the next parameter */
-        int set(PreparedStatement select) throws SQLException {
-            for (int i = 0; i < values.size(); i++) {
-                select.setString(i + 1, values.get(i));
-            }
-            return values.size() + 1;
-        }
-    }
-
     private final Sql sql;
 
     DatabaseSearch(Sql sql) {
@@ -110,20 +79,23 @@ public final class DatabaseSearch {
         return sql.transaction(connection -> new Found(rows(connection, question), states(connection, question)));
     }
 
+    private static Conditions matching(Question question) {
+        return new Conditions()
+                .andIfPresent("d.tenant_id = ?", question.tenantId())
+                .andIfPresent(
+                        "strpos(lower(" + TENANT_NAME + " || '/' || d.name), lower(?)) > 0",
+                        Optional.of(question.text()).filter(text -> !text.isEmpty()));
+    }
+
     /** Sorts nothing but ids: the rows themselves are wide, and only some are wanted. */
     private static List<DatabaseRow> rows(Connection connection, Question question) throws SQLException {
-        Filter filter = Filter.of(question);
-        question.state().ifPresent(state -> filter.add(ImportRows.hasState(state), state.word()));
+        Conditions wanted = matching(question);
+        question.state().ifPresent(state -> wanted.and(ImportRows.hasState(state), state.word()));
         String order = " ORDER BY " + order(question);
-        try (PreparedStatement select = Queries.plannedEachTime(
-                connection,
-                DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.database d" + filter.where()
-                        + order + " LIMIT ? OFFSET ?))" + order)) {
-            int next = filter.set(select);
-            select.setInt(next, question.limit());
-            select.setLong(next + 1, question.offset());
-            return DatabaseRows.rows(select);
-        }
+        String select = DatabaseRows.SELECT + "WHERE d.id = ANY (ARRAY(SELECT d.id FROM catalog.listed_database d"
+                + wanted.where() + order + " LIMIT ? OFFSET ?))" + order;
+        return queryPlannedEachTime(
+                connection, select, DatabaseRows::row, wanted.values(question.limit(), question.offset()));
     }
 
     /** An index serves a descending order only without {@code NULLS LAST}. */
@@ -143,29 +115,18 @@ public final class DatabaseSearch {
 
     /** Without a search, the stopped databases are not counted: they are what is left of the tally. */
     private static SortedMap<String, Long> states(Connection connection, Question question) throws SQLException {
-        Filter filter = Filter.of(question);
-        String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount FROM catalog.database d"
-                + filter.where();
         boolean all = question.text().isEmpty();
-        String text =
-                all ? """
-                WITH counted AS (%s AND %s GROUP BY 1)
+        Conditions wanted = all ? matching(question).and(ImportRows.MAY_NOT_BE_STOPPED) : matching(question);
+        String counted = "SELECT " + ImportRows.SHOWN_STATE + " AS shown, count(*) AS amount"
+                + " FROM catalog.listed_database d" + wanted.where() + " GROUP BY 1";
+        String withStopped = """
+                WITH counted AS (%s)
                 SELECT * FROM counted
-                UNION ALL SELECT 'stopped', %s - coalesce(sum(amount), 0) FROM counted""".formatted(counted, ImportRows.MAY_NOT_BE_STOPPED, Tallies.AMOUNT) : counted + " GROUP BY 1";
-        try (PreparedStatement select = Queries.plannedEachTime(connection, text)) {
-            int next = filter.set(select);
-            if (all) {
-                select.setString(next, Tallies.databases(question.tenantId()));
-            }
-            SortedMap<String, Long> states = new TreeMap<>();
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    if (rows.getLong(2) > 0) {
-                        states.merge(rows.getString(1), rows.getLong(2), Long::sum);
-                    }
-                }
-            }
-            return states;
-        }
+                UNION ALL SELECT 'stopped', %s - coalesce(sum(amount), 0) FROM counted""".formatted(counted, Tallies.AMOUNT);
+        Object[] values = all ? wanted.values(Tallies.databases(question.tenantId())) : wanted.values();
+        Queries.Reader<Map.Entry<String, Long>> count = row -> Map.entry(row.getString(1), row.getLong(2));
+        return queryPlannedEachTime(connection, all ? withStopped : counted, count, values).stream()
+                .filter(state -> state.getValue() > 0)
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Long::sum, TreeMap::new));
     }
 }

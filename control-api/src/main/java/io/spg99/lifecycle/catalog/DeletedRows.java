@@ -1,7 +1,12 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.exists;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
+import static io.spg99.lifecycle.catalog.Queries.updateUnique;
 
 import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -9,12 +14,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
@@ -58,32 +61,22 @@ public final class DeletedRows {
 
     /** The version's row is locked even if it exists, so that a purge at the same time does not take the version back. */
     private CompletionStage<Done> reserve(String databaseId) {
-        return sql.transaction(connection -> {
-            update(
-                    connection,
-                    "INSERT INTO catalog.kept_database SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING",
-                    databaseId);
-            update(
-                    connection,
-                    "INSERT INTO catalog.migration (version) SELECT ? FROM catalog.kept_database WHERE database_id = ?"
-                            + " ON CONFLICT (version) DO UPDATE SET version = excluded.version",
-                    Migrations.KEEPS_DELETED,
-                    databaseId);
-            return Done.getInstance();
+        return sql.change(connection -> {
+            update(connection, """
+                    INSERT INTO catalog.kept_database SELECT id FROM catalog.database WHERE id = ?
+                    ON CONFLICT DO NOTHING""", databaseId);
+            update(connection, """
+                    INSERT INTO catalog.migration (version) SELECT ? FROM catalog.kept_database WHERE database_id = ?
+                    ON CONFLICT (version) DO UPDATE SET version = excluded.version""", Migrations.KEEPS_DELETED, databaseId);
         });
     }
 
     static boolean wasKept(Connection connection, String databaseId) throws SQLException {
-        return !query(connection, "SELECT FROM catalog.kept_database WHERE database_id = ?", row -> true, databaseId)
-                .isEmpty();
+        return exists(connection, "SELECT FROM catalog.kept_database WHERE database_id = ?", databaseId);
     }
 
     static void admitOlderProgramsIfNoneIsKept(Connection connection) throws SQLException {
-        query(
-                connection,
-                "SELECT FROM catalog.migration WHERE version = ? FOR UPDATE",
-                row -> true,
-                Migrations.KEEPS_DELETED);
+        update(connection, "SELECT FROM catalog.migration WHERE version = ? FOR UPDATE", Migrations.KEEPS_DELETED);
         update(
                 connection,
                 "DELETE FROM catalog.migration WHERE version = ? AND NOT EXISTS (SELECT FROM catalog.kept_database)",
@@ -92,24 +85,14 @@ public final class DeletedRows {
 
     /** Locks a database's row, and returns the time of the deletion that its view has. */
     static Optional<String> lockDeletedAt(Connection connection, String databaseId) throws SQLException {
-        return query(
-                        connection,
-                        "SELECT view ->> 'deleted_at' FROM catalog.database WHERE id = ? FOR NO KEY UPDATE",
-                        row -> Optional.ofNullable(row.getString(1)),
-                        databaseId)
-                .stream()
-                .flatMap(Optional::stream)
-                .findFirst();
+        String select = "SELECT view ->> 'deleted_at' FROM catalog.database WHERE id = ? FOR NO KEY UPDATE";
+        return first(connection, select, TEXT, databaseId);
     }
 
     /** Does what users see of a removal. The caller has locked the tenant. */
     static void hide(Connection connection, String databaseId, Instant now) throws SQLException {
-        String tenantId = query(
-                        connection,
-                        "UPDATE catalog.database SET name = NULL WHERE id = ? RETURNING tenant_id",
-                        row -> row.getString(1),
-                        databaseId)
-                .getFirst();
+        String hide = "UPDATE catalog.database SET name = NULL WHERE id = ? RETURNING tenant_id";
+        String tenantId = one(connection, hide, TEXT, databaseId);
         update(connection, "DELETE FROM catalog.api_key WHERE database_id = ?", databaseId);
         Tenants.removeIfEmpty(connection, tenantId);
         UsageRows.end(connection, databaseId, now);
@@ -118,38 +101,22 @@ public final class DeletedRows {
 
     /** Lists the databases that can be undeleted, the last deleted first. */
     public CompletionStage<Page<DatabaseRow>> list(Filter filter, int limit, long offset) {
-        StringBuilder where = new StringBuilder(" WHERE d.name IS NULL AND d.view ->> 'purge_at' IS NOT NULL");
-        List<Object> values = new ArrayList<>();
-        BiConsumer<String, Optional<String>> require = (condition, given) -> given.ifPresent(value -> {
-            where.append(" AND ").append(condition);
-            values.add(value);
-        });
-        require.accept("d.tenant_id = ?", filter.tenantId());
-        require.accept("? IN (d.spec ->> 'tenant', d.tenant_id)", filter.tenant());
-        require.accept("? IN (d.spec ->> 'name', d.id)", filter.database());
-        require.accept(
-                "strpos(lower(concat(d.spec ->> 'tenant', '/', d.spec ->> 'name')), lower(?)) > 0", filter.search());
-        return sql.transaction(connection -> new Page<>(
-                query(
-                        connection,
-                        DatabaseRows.SELECT + where + NEWEST_FIRST + " LIMIT " + limit + " OFFSET " + offset,
-                        DatabaseRows::row,
-                        values.toArray()),
-                query(
-                                connection,
-                                "SELECT count(*) FROM catalog.database d" + where,
-                                row -> row.getLong(1),
-                                values.toArray())
-                        .getFirst()));
+        Conditions wanted = new Conditions()
+                .and("d.name IS NULL AND d.view ->> 'purge_at' IS NOT NULL")
+                .andIfPresent("d.tenant_id = ?", filter.tenantId())
+                .andIfPresent("? IN (d.spec ->> 'tenant', d.tenant_id)", filter.tenant())
+                .andIfPresent("? IN (d.spec ->> 'name', d.id)", filter.database())
+                .andIfPresent(
+                        "strpos(lower(concat(d.spec ->> 'tenant', '/', d.spec ->> 'name')), lower(?)) > 0",
+                        filter.search());
+        String select = DatabaseRows.SELECT + wanted.where() + NEWEST_FIRST;
+        String count = "SELECT count(*) FROM catalog.database d" + wanted.where();
+        return sql.page(select, count, DatabaseRows::row, limit, offset, wanted.values());
     }
 
     /** Returns the IDs of a tenant's hidden databases. */
     public CompletionStage<List<String>> of(String tenantId) {
-        return sql.transaction(connection -> query(
-                connection,
-                "SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NULL",
-                row -> row.getString(1),
-                tenantId));
+        return sql.query("SELECT id FROM catalog.database WHERE tenant_id = ? AND name IS NULL", TEXT, tenantId);
     }
 
     /** Returns the storage that a tenant's deleted databases take, without those whose purge has begun. */
@@ -165,20 +132,11 @@ public final class DeletedRows {
 
     /** Returns the hidden tenant with this name or ID whose database was deleted last. */
     public CompletionStage<Optional<Tenant>> tenant(String nameOrId) {
-        return sql.transaction(connection -> query(
-                        connection,
-                        "SELECT t.id, d.spec ->> 'tenant', t.pg_user, t.created_at FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id"
-                                + " WHERE t.name IS NULL AND d.name IS NULL AND ? IN (d.spec ->> 'tenant', t.id)"
-                                + NEWEST_FIRST + " LIMIT 1",
-                        row -> new Tenant(
-                                row.getString(1),
-                                row.getString(2),
-                                row.getString(3),
-                                true,
-                                row.getTimestamp(4).toInstant()),
-                        nameOrId)
-                .stream()
-                .findFirst());
+        String select = """
+                SELECT t.id, d.spec ->> 'tenant' AS name, t.pg_user, true AS deleting, t.created_at
+                FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+                WHERE t.name IS NULL AND d.name IS NULL AND ? IN (d.spec ->> 'tenant', t.id)""";
+        return sql.first(select + NEWEST_FIRST + " LIMIT 1", Tenants::tenant, nameOrId);
     }
 
     /**
@@ -189,35 +147,29 @@ public final class DeletedRows {
      * @param names has the names that the database and its tenant get
      */
     public CompletionStage<Done> undelete(DatabaseRow deleted, DatabaseSpec names) {
-        return sql.<Done>transaction(connection -> {
-                    if (!SiblingRows.MAINTENANCE.contains(names.name())) {
-                        Plan.checkRoom(connection, "database");
-                    }
-                    if (deleted.deleting()) {
-                        Plan.checkRoom(connection, "tenant");
-                    }
-                    Tenants.lock(connection, names.tenantId());
-                    requireUnchanged(connection, deleted);
-                    if (deleted.deleting()) {
-                        undeleteTenant(connection, names);
-                    }
-                    name(connection, names);
-                    RepeatedDeletions.afterUndelete(connection, names);
-                    UsageRows.resume(connection, names);
-                    // The actor's journal keeps the events of the deletion, so older programs can never read it again.
-                    Migrations.record(connection, Migrations.FORMAT_7);
-                    return Done.getInstance();
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
+        return logins.change(connection -> {
+            if (!SiblingRows.MAINTENANCE.contains(names.name())) {
+                Plan.checkRoom(connection, "database");
+            }
+            if (deleted.deleting()) {
+                Plan.checkRoom(connection, "tenant");
+            }
+            Tenants.lock(connection, names.tenantId());
+            requireUnchanged(connection, deleted);
+            if (deleted.deleting()) {
+                undeleteTenant(connection, names);
+            }
+            name(connection, names);
+            RepeatedDeletions.afterUndelete(connection, names);
+            UsageRows.resume(connection, names);
+            // The actor's journal keeps the events of the deletion, so older programs can never read it again.
+            Migrations.record(connection, Feature.UNDELETE.format());
+        });
     }
 
     private static void requireUnchanged(Connection connection, DatabaseRow seen) throws SQLException {
-        boolean same = query(
-                        connection,
-                        DatabaseRows.SELECT + "WHERE d.id = ? AND d.view ->> 'purge_at' IS NOT NULL FOR UPDATE OF d",
-                        DatabaseRows::row,
-                        seen.spec().databaseId())
-                .stream()
+        String select = DatabaseRows.SELECT + "WHERE d.id = ? AND d.view ->> 'purge_at' IS NOT NULL FOR UPDATE OF d";
+        boolean same = query(connection, select, DatabaseRows::row, seen.spec().databaseId()).stream()
                 .anyMatch(now -> now.hidden()
                         && now.deleting() == seen.deleting()
                         && now.spec().tenant().equals(seen.spec().tenant())
@@ -228,22 +180,12 @@ public final class DeletedRows {
     }
 
     private static void undeleteTenant(Connection connection, DatabaseSpec names) throws SQLException {
-        try {
-            if (query(
-                            connection,
-                            "UPDATE catalog.tenant SET name = ?, deleting = false WHERE id = ? AND name IS NULL RETURNING id",
-                            row -> true,
-                            names.tenant(),
-                            names.tenantId())
-                    .isEmpty()) {
-                throw new CatalogConflict("the tenant is still being deleted: try again when it is gone");
-            }
-        } catch (SQLException e) {
-            if (Sql.isDuplicate(e)) {
-                throw new CatalogConflict("the database's tenant was deleted, and another tenant has the name \""
+        Supplier<CatalogConflict> taken =
+                () -> new CatalogConflict("the database's tenant was deleted, and another tenant has the name \""
                         + names.tenant() + "\" now: give the deleted one a free name in field \"tenant\"");
-            }
-            throw e;
+        String undelete = "UPDATE catalog.tenant SET name = ?, deleting = false WHERE id = ? AND name IS NULL";
+        if (updateUnique(connection, taken, undelete, names.tenant(), names.tenantId()) == 0) {
+            throw new CatalogConflict("the tenant is still being deleted: try again when it is gone");
         }
         update(
                 connection,
@@ -253,19 +195,10 @@ public final class DeletedRows {
     }
 
     private static void name(Connection connection, DatabaseSpec names) throws SQLException {
-        try {
-            update(
-                    connection,
-                    "UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text)) WHERE id = ?",
-                    names.name(),
-                    names.name(),
-                    names.databaseId());
-        } catch (SQLException e) {
-            if (Sql.isDuplicate(e)) {
-                throw new CatalogConflict("another database has the name \"" + names.name()
-                        + "\" now: give the deleted one a free name in field \"name\"");
-            }
-            throw e;
-        }
+        Supplier<CatalogConflict> taken = () -> new CatalogConflict("another database has the name \"" + names.name()
+                + "\" now: give the deleted one a free name in field \"name\"");
+        updateUnique(connection, taken, """
+                UPDATE catalog.database SET name = ?, spec = jsonb_set(spec, '{name}', to_jsonb(?::text))
+                WHERE id = ?""", names.name(), names.name(), names.databaseId());
     }
 }

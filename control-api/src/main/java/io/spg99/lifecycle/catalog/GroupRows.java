@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.exists;
+import static io.spg99.lifecycle.catalog.Queries.map;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.storage.wal.SafekeeperGroup;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,29 +40,15 @@ public final class GroupRows {
     }
 
     public CompletionStage<Map<SafekeeperGroup, Row>> all() {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                            "SELECT number, state, last_error FROM catalog.safekeeper_group");
-                    ResultSet rows = select.executeQuery()) {
-                Map<SafekeeperGroup, Row> all = new TreeMap<>();
-                while (rows.next()) {
-                    all.put(
-                            new SafekeeperGroup(rows.getInt(1)),
-                            new Row(State.valueOf(rows.getString(2)), Optional.ofNullable(rows.getString(3))));
-                }
-                return all;
-            }
-        });
+        String select = "SELECT number, state, last_error FROM catalog.safekeeper_group";
+        Queries.Reader<Row> reader =
+                row -> new Row(State.valueOf(row.getString(2)), Optional.ofNullable(row.getString(3)));
+        return sql.transaction(connection -> byGroup(map(connection, select, reader)));
     }
 
     /** Returns the number of databases in each group that has any. */
     public CompletionStage<Map<SafekeeperGroup, Long>> counts() {
-        return sql.transaction(connection -> {
-            Map<SafekeeperGroup, Long> counts = new TreeMap<>();
-            Tallies.byGroup(connection)
-                    .forEach((number, count) -> counts.put(new SafekeeperGroup(Integer.parseInt(number)), count));
-            return counts;
-        });
+        return sql.transaction(connection -> byGroup(Tallies.by(connection, "group")));
     }
 
     /** Returns the number of databases in the group. */
@@ -70,27 +56,16 @@ public final class GroupRows {
         return counts().thenApply(counts -> counts.getOrDefault(group, 0L));
     }
 
-    private static long countRows(Connection connection, String from, SafekeeperGroup group) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT count(*) FROM " + from)) {
-            select.setInt(1, group.number());
-            try (ResultSet rows = select.executeQuery()) {
-                rows.next();
-                return rows.getLong(1);
-            }
-        }
+    private static <T> Map<SafekeeperGroup, T> byGroup(Map<String, T> byNumber) {
+        Map<SafekeeperGroup, T> sorted = new TreeMap<>();
+        byNumber.forEach((number, value) -> sorted.put(new SafekeeperGroup(Integer.parseInt(number)), value));
+        return sorted;
     }
 
     /** Returns the group's databases in the order of their ids, after {@code afterId}. */
     public CompletionStage<List<DatabaseRow>> databases(SafekeeperGroup group, String afterId, int limit) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(
-                    DatabaseRows.SELECT + "WHERE " + GROUP + " = ? AND d.id > ? ORDER BY d.id LIMIT ?")) {
-                select.setInt(1, group.number());
-                select.setString(2, afterId);
-                select.setInt(3, limit);
-                return DatabaseRows.rows(select);
-            }
-        });
+        String select = DatabaseRows.SELECT + "WHERE " + GROUP + " = ? AND d.id > ? ORDER BY d.id LIMIT ?";
+        return sql.query(select, DatabaseRows::row, group.number(), afterId, limit);
     }
 
     /**
@@ -98,24 +73,20 @@ public final class GroupRows {
      * to start, because they would look for that database's WAL in the first group.
      */
     public CompletionStage<Done> use(SafekeeperGroup group) {
-        return sql.transaction(connection -> {
-            // The group's row alone proves nothing, because a drain also creates it.
-            String recorded =
-                    "catalog.safekeeper_group, catalog.migration WHERE number = ? AND version = " + Migrations.GROUPS;
-            if (countRows(connection, recorded, group) > 0) {
-                return Done.getInstance();
+        Format format = Feature.SECOND_GROUP.format();
+        // The group's row alone proves nothing, because a drain also creates it.
+        String recorded = "SELECT FROM catalog.safekeeper_group, catalog.migration WHERE number = ? AND version = ?";
+        String insert = "INSERT INTO catalog.safekeeper_group VALUES (?, 'ACTIVE') ON CONFLICT DO NOTHING";
+        return sql.change(connection -> {
+            if (!exists(connection, recorded, group.number(), format.catalogVersion())) {
+                Migrations.record(connection, format);
+                update(connection, insert, group.number());
             }
-            Migrations.record(connection, Migrations.GROUPS);
-            update(
-                    connection,
-                    "INSERT INTO catalog.safekeeper_group VALUES (?, 'ACTIVE') ON CONFLICT DO NOTHING",
-                    group.number());
-            return Done.getInstance();
         });
     }
 
     public CompletionStage<Done> set(SafekeeperGroup group, State state) {
-        return change(
+        return sql.update(
                 "INSERT INTO catalog.safekeeper_group VALUES (?, ?)"
                         + " ON CONFLICT (number) DO UPDATE SET state = excluded.state, last_error = NULL",
                 group.number(),
@@ -124,7 +95,7 @@ public final class GroupRows {
 
     /** Stores the result of an attempt to empty the group, unless an operator has changed its state since. */
     public CompletionStage<Done> report(SafekeeperGroup group, State during, Row result) {
-        return change(
+        return sql.update(
                 "UPDATE catalog.safekeeper_group SET state = ?, last_error = nullif(?, '') WHERE number = ? AND state = ?",
                 result.state().name(),
                 result.lastError().orElse(""),
@@ -133,22 +104,6 @@ public final class GroupRows {
     }
 
     public CompletionStage<Done> remove(SafekeeperGroup group) {
-        return change("DELETE FROM catalog.safekeeper_group WHERE number = ?", group.number());
-    }
-
-    private CompletionStage<Done> change(String statement, Object... parameters) {
-        return sql.transaction(connection -> {
-            update(connection, statement, parameters);
-            return Done.getInstance();
-        });
-    }
-
-    private static void update(Connection connection, String text, Object... parameters) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(text)) {
-            for (int i = 0; i < parameters.length; i++) {
-                statement.setObject(i + 1, parameters[i]);
-            }
-            statement.executeUpdate();
-        }
+        return sql.update("DELETE FROM catalog.safekeeper_group WHERE number = ?", group.number());
     }
 }

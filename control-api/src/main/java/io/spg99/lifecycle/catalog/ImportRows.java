@@ -1,15 +1,15 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.map;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.lifecycle.database.Lifecycle;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,15 +29,18 @@ public final class ImportRows {
 
     /** Narrows {@code d} to the few rows whose shown state can be another than {@code stopped}. */
     static final String MAY_NOT_BE_STOPPED = """
-            d.id = ANY (ARRAY(SELECT id FROM catalog.database WHERE state <> 'stopped' AND name IS NOT NULL
+            d.id = ANY (ARRAY(SELECT id FROM catalog.listed_database WHERE state <> 'stopped'
                               UNION ALL SELECT database_id FROM catalog.unfinished_import))""";
 
     /** A running import reports every few seconds. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
     /** A database whose subscription a command of {@code spg99} has created. Its source ends with this text. */
-    private static final String FOLLOWERS = "WHERE d.state <> 'deleting' AND d.id IN (SELECT database_id FROM"
-            + " catalog.unfinished_import WHERE status = 'following' AND source LIKE '% (--follow)') ORDER BY d.id";
+    private static final String FOLLOWERS = """
+            SELECT d.*, (SELECT error FROM catalog.unfinished_import WHERE database_id = d.id) FROM (%s) d
+            WHERE d.state <> 'deleting' AND d.id IN (
+                SELECT database_id FROM catalog.unfinished_import WHERE status = 'following' AND source LIKE '%% (--follow)')
+            ORDER BY d.id""".formatted(DatabaseRows.SELECT);
 
     /** @param error why no change arrives */
     public record Follower(DatabaseRow database, Optional<String> error) {}
@@ -59,15 +62,9 @@ public final class ImportRows {
     }
 
     static void begin(Connection connection, String databaseId, String source, Instant now) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.unfinished_import"
-                + " (database_id, source, status, started_at, updated_at) VALUES (?, ?, ?, ?, ?)")) {
-            insert.setString(1, databaseId);
-            insert.setString(2, source);
-            insert.setString(3, UnfinishedImport.RUNNING);
-            insert.setTimestamp(4, Timestamp.from(now));
-            insert.setTimestamp(5, Timestamp.from(now));
-            insert.executeUpdate();
-        }
+        update(connection, """
+                INSERT INTO catalog.unfinished_import (database_id, source, status, started_at, updated_at)
+                VALUES (?, ?, ?, ?, ?)""", databaseId, source, UnfinishedImport.RUNNING, now, now);
     }
 
     public CompletionStage<Optional<UnfinishedImport>> of(String databaseId) {
@@ -81,17 +78,9 @@ public final class ImportRows {
 
     private Map<String, UnfinishedImport> read(Connection connection, List<String> databaseIds, String lock)
             throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT database_id, status, source, started_at,"
-                + " updated_at, error FROM catalog.unfinished_import WHERE database_id = ANY (?)" + lock)) {
-            select.setArray(1, connection.createArrayOf("text", databaseIds.toArray()));
-            Map<String, UnfinishedImport> found = new HashMap<>();
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    found.put(rows.getString(1), mark(rows));
-                }
-            }
-            return found;
-        }
+        String select = "SELECT database_id, status, source, started_at, updated_at, error"
+                + " FROM catalog.unfinished_import WHERE database_id = ANY (?)";
+        return map(connection, select + lock, this::mark, databaseIds);
     }
 
     private UnfinishedImport mark(ResultSet row) throws SQLException {
@@ -109,21 +98,15 @@ public final class ImportRows {
 
     /** Fails with {@link CatalogConflict} if the database has no mark, or if a failed import is to go on. */
     public CompletionStage<Done> report(String databaseId, String status, Optional<String> error) {
-        return sql.<Done>transaction(connection -> {
+        String report =
+                "UPDATE catalog.unfinished_import SET status = ?, error = ?, updated_at = ? WHERE database_id = ?";
+        return sql.change(connection -> {
                     if (!status.equals(UnfinishedImport.FAILED)) {
                         requireNotFailed(connection, databaseId);
                     }
-                    try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.unfinished_import"
-                            + " SET status = ?, error = ?, updated_at = ? WHERE database_id = ?")) {
-                        update.setString(1, status);
-                        update.setString(2, error.orElse(null));
-                        update.setTimestamp(3, Timestamp.from(clock.instant()));
-                        update.setString(4, databaseId);
-                        if (update.executeUpdate() == 0) {
-                            throw new CatalogConflict(
-                                    "this database has no unfinished import: an import needs a new database");
-                        }
-                        return Done.getInstance();
+                    if (update(connection, report, status, error, clock.instant(), databaseId) == 0) {
+                        throw new CatalogConflict(
+                                "this database has no unfinished import: an import needs a new database");
                     }
                 })
                 .whenComplete((done, failure) ->
@@ -136,48 +119,22 @@ public final class ImportRows {
     }
 
     public CompletionStage<List<Follower>> followers() {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(DatabaseRows.SELECT + FOLLOWERS)) {
-                List<DatabaseRow> rows = DatabaseRows.rows(select);
-                Map<String, UnfinishedImport> marks = read(
-                        connection,
-                        rows.stream().map(row -> row.spec().databaseId()).toList(),
-                        "");
-                return rows.stream()
-                        .map(row -> new Follower(
-                                row,
-                                Optional.ofNullable(marks.get(row.spec().databaseId()))
-                                        .flatMap(UnfinishedImport::error)))
-                        .toList();
-            }
-        });
+        return sql.query(
+                FOLLOWERS, row -> new Follower(DatabaseRows.row(row), Optional.ofNullable(row.getString("error"))));
     }
 
     /** Stores or removes the error of an import, unless it has stopped having the status {@code following}. */
     public CompletionStage<Done> stall(String databaseId, Optional<String> error) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement update = connection.prepareStatement(
-                    "UPDATE catalog.unfinished_import SET error = ? WHERE database_id = ? AND status = 'following'")) {
-                update.setString(1, error.orElse(null));
-                update.setString(2, databaseId);
-                update.executeUpdate();
-                return Done.getInstance();
-            }
-        });
+        String stall = "UPDATE catalog.unfinished_import SET error = ? WHERE database_id = ? AND status = 'following'";
+        return sql.update(stall, error, databaseId);
     }
 
     /** Removes the mark, and completes when every Gateway admits clients. Repeating it is harmless. */
     public CompletionStage<Done> complete(String databaseId) {
-        return sql.<Done>transaction(connection -> {
+        return logins.change(connection -> {
                     requireNotFailed(connection, databaseId);
-                    try (PreparedStatement delete = connection.prepareStatement(
-                            "DELETE FROM catalog.unfinished_import WHERE database_id = ?")) {
-                        delete.setString(1, databaseId);
-                        delete.executeUpdate();
-                        return Done.getInstance();
-                    }
+                    update(connection, "DELETE FROM catalog.unfinished_import WHERE database_id = ?", databaseId);
                 })
-                .whenComplete((done, failure) -> logins.written(failure))
                 .thenCompose(done -> logins.expiredEverywhere());
     }
 

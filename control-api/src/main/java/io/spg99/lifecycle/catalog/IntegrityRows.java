@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
@@ -16,7 +17,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -57,11 +57,11 @@ public final class IntegrityRows {
     private static final String UNCHECKED_SINCE = """
             SELECT least(
                 (SELECT checked_at FROM catalog.integrity i WHERE checked_at IS NOT NULL
-                     AND (listed_id IS NULL OR (SELECT name IS NOT NULL FROM catalog.database WHERE id = i.listed_id))
+                     AND (listed_id IS NULL OR (SELECT true FROM catalog.listed_database WHERE id = i.listed_id))
                  ORDER BY checked_at LIMIT 1),
-                (SELECT min((SELECT created_at FROM catalog.database WHERE id = i.listed_id AND name IS NOT NULL))
+                (SELECT min((SELECT created_at FROM catalog.listed_database WHERE id = i.listed_id))
                  FROM catalog.integrity i WHERE checked_at IS NULL),
-                (SELECT created_at FROM catalog.database d WHERE created_at > ? AND name IS NOT NULL
+                (SELECT created_at FROM catalog.listed_database d WHERE created_at > ?
                      AND (SELECT true FROM catalog.integrity WHERE database_id = d.id) IS NULL
                  ORDER BY created_at LIMIT 1),
                 (SELECT min(created_at) FROM catalog.account
@@ -143,13 +143,8 @@ public final class IntegrityRows {
     }
 
     private static IntegrityRow find(Connection connection, TimelineOwner database) throws SQLException {
-        return query(
-                        connection,
-                        COLUMNS + " FROM" + JOINED + "WHERE i.database_id = ?",
-                        IntegrityRows::row,
-                        database.databaseId())
-                .stream()
-                .findFirst()
+        String select = COLUMNS + " FROM" + JOINED + "WHERE i.database_id = ?";
+        return first(connection, select, IntegrityRows::row, database.databaseId())
                 .orElseGet(() -> new IntegrityRow(
                         database,
                         Optional.empty(),
@@ -161,41 +156,28 @@ public final class IntegrityRows {
 
     /** Returns the databases whose last report has damage, by name. */
     public CompletionStage<Page<IntegrityRow>> damaged(Optional<String> tenantId, int limit, long offset) {
-        String damaged =
-                " FROM" + JOINED + "WHERE " + NOT_HIDDEN + " AND damaged > 0 AND (?::text IS NULL OR t.id = ?)";
-        String tenant = tenantId.orElse(null);
-        return sql.transaction(connection -> new Page<>(
-                query(
-                        connection,
-                        COLUMNS + damaged + " ORDER BY t.name NULLS FIRST, d.name LIMIT ? OFFSET ?",
-                        IntegrityRows::row,
-                        tenant,
-                        tenant,
-                        limit,
-                        offset),
-                query(connection, "SELECT count(*)" + damaged, row -> row.getLong(1), tenant, tenant)
-                        .getFirst()));
+        Conditions wanted =
+                new Conditions().and(NOT_HIDDEN + " AND damaged > 0").andIfPresent("t.id = ?", tenantId);
+        String from = " FROM" + JOINED + wanted.where();
+        String select = COLUMNS + from + " ORDER BY t.name NULLS FIRST, d.name";
+        return sql.page(select, "SELECT count(*)" + from, IntegrityRows::row, limit, offset, wanted.values());
     }
 
     /** Claims the oldest request that no node is working on. */
     public CompletionStage<Optional<Claim>> claimRequested() {
         Instant now = now();
+        String oldest = """
+                SELECT database_id, coalesce(tenant, 'spg99') AS tenant, coalesce(database, 'spg99') AS name, kind, started_at
+                FROM catalog.operation WHERE state = 'running' AND kind IN ('verify', 'repair') AND (heard_at IS NULL OR heard_at < ?)
+                ORDER BY started_at LIMIT 1 FOR UPDATE SKIP LOCKED""";
+        Queries.Reader<Claim> request = row -> new Claim(
+                owner(row),
+                Mode.valueOf(row.getString("kind").toUpperCase(Locale.ROOT)),
+                row.getTimestamp("started_at").toInstant(),
+                now);
         return sql.transaction(connection -> {
             adoptRequests(connection, now);
-            return claim(
-                    connection,
-                    query(
-                            connection,
-                            """
-                    SELECT database_id, coalesce(tenant, 'spg99') AS tenant, coalesce(database, 'spg99') AS name, kind, started_at
-                    FROM catalog.operation WHERE state = 'running' AND kind IN ('verify', 'repair') AND (heard_at IS NULL OR heard_at < ?)
-                    ORDER BY started_at LIMIT 1 FOR UPDATE SKIP LOCKED""",
-                            row -> new Claim(
-                                    owner(row),
-                                    Mode.valueOf(row.getString("kind").toUpperCase(Locale.ROOT)),
-                                    row.getTimestamp("started_at").toInstant(),
-                                    now),
-                            now.minus(CLAIM)));
+            return claim(connection, first(connection, oldest, request, now.minus(CLAIM)));
         });
     }
 
@@ -211,14 +193,9 @@ public final class IntegrityRows {
                           UNION ALL SELECT 'system', created_at FROM catalog.account) listed
                     WHERE created_at <= ? AND (SELECT true FROM catalog.integrity WHERE database_id = id) IS NULL
                     ON CONFLICT DO NOTHING""", interval.toMillis(), scheduledUpTo, dueIfBefore);
-            return claim(
-                    connection,
-                    query(
-                            connection,
-                            COLUMNS + " FROM" + JOINED + "WHERE " + NOT_HIDDEN
-                                    + " AND due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED",
-                            row -> new Claim(owner(row), Mode.SCRUB, now, now),
-                            now));
+            String due = COLUMNS + " FROM" + JOINED + "WHERE " + NOT_HIDDEN
+                    + " AND due_at <= ? AND requested IS NULL AND o.id IS NULL ORDER BY due_at LIMIT 1 FOR UPDATE OF i SKIP LOCKED";
+            return claim(connection, first(connection, due, row -> new Claim(owner(row), Mode.SCRUB, now, now), now));
         });
         return claimed.thenApply(claim -> {
             scheduledUpTo = dueIfBefore.minus(LATE_COMMITS);
@@ -226,18 +203,15 @@ public final class IntegrityRows {
         });
     }
 
-    private Optional<Claim> claim(Connection connection, List<Claim> found) throws SQLException {
-        for (Claim claim : found) {
-            extend(connection, claim);
+    private Optional<Claim> claim(Connection connection, Optional<Claim> found) throws SQLException {
+        if (found.isPresent()) {
+            extend(connection, found.get());
         }
-        return found.stream().findFirst();
+        return found;
     }
 
     public CompletionStage<Done> renew(Claim claim) {
-        return sql.transaction(connection -> {
-            extend(connection, claim);
-            return Done.getInstance();
-        });
+        return sql.change(connection -> extend(connection, claim));
     }
 
     private void extend(Connection connection, Claim claim) throws SQLException {
@@ -274,7 +248,7 @@ public final class IntegrityRows {
                 claim.claimedAt(),
                 claim.mode().name(),
                 report.damaged(),
-                Json.MAPPER.valueToTree(report).toString(),
+                Json.write(report),
                 claim.claimedAt().plus(nextAfter),
                 claim.database().databaseId(),
                 claim.mode() == Mode.REPAIR,
@@ -293,29 +267,24 @@ public final class IntegrityRows {
     }
 
     private CompletionStage<Done> end(Claim claim, Optional<String> error, String statement, Object... values) {
-        return sql.transaction(connection -> {
+        return sql.change(connection -> {
             update(connection, statement, values);
             update(
                     connection,
                     "UPDATE catalog.operation SET state = ?, error = ?, progress = NULL, ended_at = ?" + OF_CLAIM,
                     (error.isPresent() ? LongOperation.State.FAILED : LongOperation.State.SUCCEEDED).word(),
-                    error.orElse(null),
+                    error,
                     now(),
                     claim.database().databaseId(),
                     claim.mode().word(),
                     claim.requestedAt());
-            return Done.getInstance();
         });
     }
 
     /** Returns the longest time for which the objects of a database have not been read. */
     public CompletionStage<Duration> longestUnchecked() {
-        return sql.transaction(connection -> query(
-                        connection,
-                        UNCHECKED_SINCE,
-                        row -> Duration.between(row.getTimestamp(1).toInstant(), now()),
-                        scheduledUpTo)
-                .getFirst());
+        return sql.one(
+                UNCHECKED_SINCE, row -> Duration.between(row.getTimestamp(1).toInstant(), now()), scheduledUpTo);
     }
 
     /** PostgreSQL keeps microseconds, and a claim is compared with what it has stored. */
@@ -333,8 +302,7 @@ public final class IntegrityRows {
                 Optional.ofNullable(row.getString("mode")).map(Mode::valueOf),
                 Optional.ofNullable(row.getTimestamp("checked_at")).map(Timestamp::toInstant),
                 Optional.ofNullable(row.getString("checked_by")).map(Mode::valueOf),
-                Optional.ofNullable(row.getString("report"))
-                        .map(json -> DatabaseRows.read(json, IntegrityReport.class)),
+                Optional.ofNullable(row.getString("report")).map(json -> Json.read(json, IntegrityReport.class)),
                 Optional.ofNullable(row.getString("error")),
                 Optional.ofNullable(row.getString("operation_id")));
     }

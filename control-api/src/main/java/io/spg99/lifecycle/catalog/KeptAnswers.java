@@ -1,11 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
-import java.sql.Connection;
-import java.sql.PreparedStatement;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
-import java.sql.Types;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,6 +51,8 @@ public final class KeptAnswers {
     /** Selects the rows that a request can still get. Older ones stay until the next request removes them. */
     static final String UNEXPIRED = "begun_at >= now() - interval '%d seconds'".formatted(KEPT.toSeconds());
 
+    private static final String OF_REQUEST = " WHERE key_id = ? AND idempotency_key = ?";
+
     private final Sql sql;
     private final MasterKey masterKey;
     private final Clock clock;
@@ -80,55 +81,31 @@ public final class KeptAnswers {
             ApiKey key, String idempotencyKey, String request, @Nullable Integer status, Duration longest) {
         byte[] hash = Secrets.hash(request);
         Instant now = clock.instant();
+        String clean = "DELETE FROM catalog.answer WHERE begun_at < ? OR (begun_at < ? AND status IS NULL)";
+        String insert = "INSERT INTO catalog.answer (key_id, idempotency_key, request, begun_at, status)"
+                + " VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING";
+        String select = "SELECT request = ?, status, sealed_body, begun_at FROM catalog.answer" + OF_REQUEST;
+        Queries.Reader<Begun> before = row -> before(row, place(key.id(), idempotencyKey), now.minus(longest));
         return sql.transaction(connection -> {
-            clean(connection, now);
-            try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.answer"
-                    + " (key_id, idempotency_key, request, begun_at, status) VALUES (?, ?, ?, ?, ?)"
-                    + " ON CONFLICT DO NOTHING")) {
-                insert.setString(1, key.id());
-                insert.setString(2, idempotencyKey);
-                insert.setBytes(3, hash);
-                insert.setTimestamp(4, Timestamp.from(now));
-                insert.setObject(5, status, Types.INTEGER);
-                return insert.executeUpdate() == 1
-                        ? new Begun.First()
-                        : before(connection, key, idempotencyKey, hash, now.minus(longest));
+            update(connection, clean, now.minus(KEPT), now.minus(ABANDONED));
+            if (update(connection, insert, key.id(), idempotencyKey, hash, now, status) == 1) {
+                return new Begun.First();
             }
+            // If the row was forgotten just now, the next attempt is the first.
+            return first(connection, select, before, hash, key.id(), idempotencyKey)
+                    .orElseGet(Begun.Running::new);
         });
     }
 
-    private static void clean(Connection connection, Instant now) throws SQLException {
-        try (PreparedStatement delete = connection.prepareStatement(
-                "DELETE FROM catalog.answer WHERE begun_at < ? OR (begun_at < ? AND status IS NULL)")) {
-            delete.setTimestamp(1, Timestamp.from(now.minus(KEPT)));
-            delete.setTimestamp(2, Timestamp.from(now.minus(ABANDONED)));
-            delete.executeUpdate();
+    private Begun before(ResultSet row, String place, Instant runningSince) throws SQLException {
+        if (!row.getBoolean(1)) {
+            return new Begun.Different();
         }
-    }
-
-    private Begun before(Connection connection, ApiKey key, String idempotencyKey, byte[] hash, Instant runningSince)
-            throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement("SELECT request = ?, status, sealed_body, begun_at"
-                + " FROM catalog.answer WHERE key_id = ? AND idempotency_key = ?")) {
-            select.setBytes(1, hash);
-            select.setString(2, key.id());
-            select.setString(3, idempotencyKey);
-            try (ResultSet row = select.executeQuery()) {
-                if (!row.next()) {
-                    return new Begun.Running(); // forgotten just now: the next attempt is the first
-                }
-                if (!row.getBoolean(1)) {
-                    return new Begun.Different();
-                }
-                byte[] body = row.getBytes(3);
-                if (body != null) {
-                    return new Begun.Answered(row.getInt(2), masterKey.open(body, place(key.id(), idempotencyKey)));
-                }
-                return row.getTimestamp(4).toInstant().isBefore(runningSince)
-                        ? new Begun.Unanswered()
-                        : new Begun.Running();
-            }
+        byte[] body = row.getBytes(3);
+        if (body != null) {
+            return new Begun.Answered(row.getInt(2), masterKey.open(body, place));
         }
+        return row.getTimestamp(4).toInstant().isBefore(runningSince) ? new Begun.Unanswered() : new Begun.Running();
     }
 
     private static String place(String keyId, String idempotencyKey) {
@@ -136,29 +113,15 @@ public final class KeptAnswers {
     }
 
     public CompletionStage<Done> finish(ApiKey key, String idempotencyKey, int status, String body) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement update = connection.prepareStatement("UPDATE catalog.answer"
-                    + " SET status = ?, sealed_body = ? WHERE key_id = ? AND idempotency_key = ?")) {
-                update.setInt(1, status);
-                update.setBytes(2, masterKey.seal(connection, body, place(key.id(), idempotencyKey)));
-                update.setString(3, key.id());
-                update.setString(4, idempotencyKey);
-                update.executeUpdate();
-                return Done.getInstance();
-            }
+        String finish = "UPDATE catalog.answer SET status = ?, sealed_body = ?" + OF_REQUEST;
+        return sql.change(connection -> {
+            byte[] sealed = masterKey.seal(connection, body, place(key.id(), idempotencyKey));
+            update(connection, finish, status, sealed, key.id(), idempotencyKey);
         });
     }
 
     /** It failed for a reason that may pass: who sends it again is the first. */
     public CompletionStage<Done> forget(ApiKey key, String idempotencyKey) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement delete = connection.prepareStatement(
-                    "DELETE FROM catalog.answer WHERE key_id = ? AND idempotency_key = ?")) {
-                delete.setString(1, key.id());
-                delete.setString(2, idempotencyKey);
-                delete.executeUpdate();
-                return Done.getInstance();
-            }
-        });
+        return sql.update("DELETE FROM catalog.answer" + OF_REQUEST, key.id(), idempotencyKey);
     }
 }

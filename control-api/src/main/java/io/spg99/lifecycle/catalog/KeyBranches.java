@@ -1,10 +1,11 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.exists;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -47,68 +48,40 @@ public final class KeyBranches {
     static void add(Connection connection, String databaseId, ApiKey key) throws SQLException {
         String parentId = key.parent().orElseThrow().id();
         lock(connection, parentId);
-        execute(
-                connection,
-                "INSERT INTO catalog.key_branch VALUES (?, ?, ?, " + REQUIRED_SHA256 + ")",
-                databaseId,
-                parentId,
-                key.name(),
-                parentId);
+        String insert = "INSERT INTO catalog.key_branch VALUES (?, ?, ?, " + REQUIRED_SHA256 + ")";
+        update(connection, insert, databaseId, parentId, key.name(), parentId);
     }
 
     /** Returns empty unless a branch key has created the database. */
     public CompletionStage<Optional<KeyBranch>> find(String databaseId) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT b.parent_id, b.key_name, " + IS_OUTDATED
-                    + " FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id WHERE d.id = ?")) {
-                select.setString(1, databaseId);
-                try (ResultSet row = select.executeQuery()) {
-                    return row.next()
-                            ? Optional.of(new KeyBranch(row.getString(1), row.getString(2), row.getBoolean(3)))
-                            : Optional.<KeyBranch>empty();
-                }
-            }
-        });
+        String select = "SELECT b.parent_id, b.key_name, " + IS_OUTDATED
+                + " FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id WHERE d.id = ?";
+        return sql.first(
+                select, row -> new KeyBranch(row.getString(1), row.getString(2), row.getBoolean(3)), databaseId);
     }
 
     /** Returns the first 100 names of the parent's outdated branches. */
     public CompletionStage<List<String>> outdated(String parentId) {
-        return sql.transaction(connection -> column(
-                connection,
-                "SELECT d.name FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id"
-                        + " WHERE b.parent_id = ? AND d.state <> 'deleting' AND " + IS_OUTDATED
-                        + " ORDER BY 1 LIMIT 100",
-                parentId));
+        String select = "SELECT d.name FROM catalog.key_branch b JOIN catalog.database d ON d.id = b.database_id"
+                + " WHERE b.parent_id = ? AND d.state <> 'deleting' AND " + IS_OUTDATED + " ORDER BY 1 LIMIT 100";
+        return sql.query(select, TEXT, parentId);
     }
 
     public CompletionStage<Optional<String>> requiredScript(String parentId) {
-        return sql.transaction(connection ->
-                column(connection, "SELECT script FROM catalog.required_script WHERE database_id = ?", parentId)
-                        .stream()
-                        .findFirst());
+        return sql.first("SELECT script FROM catalog.required_script WHERE database_id = ?", TEXT, parentId);
     }
 
     /** Sets or removes the script, and completes when the Gateways know which branches are outdated. */
     public CompletionStage<Done> require(String parentId, Optional<String> script) {
-        return sql.<Done>transaction(connection -> {
+        String mark = "UPDATE catalog.key_branch SET required_sha256 = " + REQUIRED_SHA256 + " WHERE parent_id = ?";
+        return logins.change(connection -> {
                     lock(connection, parentId);
-                    execute(connection, "DELETE FROM catalog.required_script WHERE database_id = ?", parentId);
+                    update(connection, "DELETE FROM catalog.required_script WHERE database_id = ?", parentId);
                     if (script.isPresent()) {
-                        execute(
-                                connection,
-                                "INSERT INTO catalog.required_script VALUES (?, ?)",
-                                parentId,
-                                script.get());
+                        update(connection, "INSERT INTO catalog.required_script VALUES (?, ?)", parentId, script);
                     }
-                    execute(
-                            connection,
-                            "UPDATE catalog.key_branch SET required_sha256 = " + REQUIRED_SHA256
-                                    + " WHERE parent_id = ?",
-                            parentId,
-                            parentId);
-                    return Done.getInstance();
+                    update(connection, mark, parentId, parentId);
                 })
-                .whenComplete((done, failure) -> logins.written(failure))
                 .thenCompose(done -> logins.expiredEverywhere());
     }
 
@@ -125,34 +98,8 @@ public final class KeyBranches {
 
     /** Orders a new branch and a change of the script, so that the branch gets the newest digest. */
     private static void lock(Connection connection, String parentId) throws SQLException {
-        if (column(
-                        connection,
-                        "SELECT id FROM catalog.database WHERE id = ? AND name IS NOT NULL FOR NO KEY UPDATE",
-                        parentId)
-                .isEmpty()) {
+        if (!exists(connection, "SELECT FROM catalog.listed_database WHERE id = ? FOR NO KEY UPDATE", parentId)) {
             throw new CatalogConflict("the database was deleted during this request");
         }
-    }
-
-    private static void execute(Connection connection, String command, String... values) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(command)) {
-            for (int i = 0; i < values.length; i++) {
-                statement.setString(i + 1, values[i]);
-            }
-            statement.executeUpdate();
-        }
-    }
-
-    private static List<String> column(Connection connection, String query, String id) throws SQLException {
-        List<String> values = new ArrayList<>();
-        try (PreparedStatement select = connection.prepareStatement(query)) {
-            select.setString(1, id);
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    values.add(rows.getString(1));
-                }
-            }
-        }
-        return values;
     }
 }

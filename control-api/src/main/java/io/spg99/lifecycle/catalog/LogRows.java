@@ -1,12 +1,14 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.NUMBER;
+import static io.spg99.lifecycle.catalog.Queries.batch;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,7 +20,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +42,7 @@ public final class LogRows {
     /** Old lines are deleted after this many new ones. */
     private static final int CLEAN_AFTER = 1000;
 
-    private static final String COLUMNS = "id, at, severity, code, process, message";
+    private static final String SELECT = "SELECT id, at, severity, code, process, message FROM catalog.log_line";
 
     /** @param id rises in the order in which lines of one database were logged */
     public record Row(long id, LogLine line) {
@@ -100,7 +101,7 @@ public final class LogRows {
         if (batch.isEmpty()) {
             return;
         }
-        sql.transaction(connection -> write(connection, batch)).whenComplete((done, failure) -> {
+        sql.change(connection -> write(connection, batch)).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.info(
                         "cannot save database log lines, so they are dropped: lines={} reason={}",
@@ -131,23 +132,14 @@ public final class LogRows {
         batch.forEach(line -> dropped.merge(line.databaseId(), line.stands(), Long::sum));
     }
 
-    private Done write(Connection connection, List<Waiting> batch) throws SQLException {
+    private void write(Connection connection, List<Waiting> batch) throws SQLException {
         // Lines of a database that was deleted meanwhile are skipped.
-        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.log_line"
-                + " (database_id, at, severity, code, process, message) SELECT id, ?, ?, ?, ?, ? FROM catalog.database"
-                + " WHERE id = ? FOR KEY SHARE")) {
-            for (Waiting one : batch) {
-                LogLine line = one.line();
-                insert.setTimestamp(1, Timestamp.from(line.at()));
-                insert.setString(2, line.severity());
-                insert.setString(3, line.code());
-                insert.setInt(4, line.process());
-                insert.setString(5, line.message());
-                insert.setString(6, one.databaseId());
-                insert.addBatch();
-            }
-            insert.executeBatch();
-        }
+        String insert = "INSERT INTO catalog.log_line (database_id, at, severity, code, process, message)"
+                + " SELECT id, ?, ?, ?, ?, ? FROM catalog.database WHERE id = ? FOR KEY SHARE";
+        batch(connection, insert, batch, one -> {
+            LogLine line = one.line();
+            return List.of(line.at(), line.severity(), line.code(), line.process(), line.message(), one.databaseId());
+        });
         batch.forEach(one -> grown.add(one.databaseId()));
         written += batch.size();
         if (written >= CLEAN_AFTER) {
@@ -155,87 +147,40 @@ public final class LogRows {
             grown.clear();
             written = 0;
         }
-        return Done.getInstance();
     }
 
     private void clean(Connection connection) throws SQLException {
-        try (PreparedStatement each = connection.prepareStatement("DELETE FROM catalog.log_line WHERE database_id = ?"
-                        + " AND id <= (SELECT id FROM catalog.log_line WHERE database_id = ? ORDER BY id DESC"
-                        + " OFFSET ? LIMIT 1)");
-                PreparedStatement all = connection.prepareStatement(
-                        "DELETE FROM catalog.log_line WHERE id <= (SELECT max(id) FROM catalog.log_line) - ?")) {
-            for (String databaseId : grown) {
-                each.setString(1, databaseId);
-                each.setString(2, databaseId);
-                each.setInt(3, KEPT_EACH);
-                each.executeUpdate();
-            }
-            all.setLong(1, KEPT);
-            all.executeUpdate();
-        }
+        String oldest = "DELETE FROM catalog.log_line WHERE database_id = ?"
+                + " AND id <= (SELECT id FROM catalog.log_line WHERE database_id = ? ORDER BY id DESC OFFSET ? LIMIT 1)";
+        batch(connection, oldest, grown, databaseId -> List.of(databaseId, databaseId, KEPT_EACH));
+        update(connection, "DELETE FROM catalog.log_line WHERE id <= (SELECT max(id) FROM catalog.log_line) - ?", KEPT);
     }
 
     /** Returns the lines after number {@code id}, oldest first. */
     public CompletionStage<List<Row>> after(String databaseId, long id, int limit) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT " + COLUMNS
-                    + " FROM catalog.log_line WHERE database_id = ? AND id > ? ORDER BY id LIMIT ?")) {
-                select.setString(1, databaseId);
-                select.setLong(2, id);
-                select.setInt(3, limit);
-                return rows(select);
-            }
-        });
+        String select = SELECT + " WHERE database_id = ? AND id > ? ORDER BY id LIMIT ?";
+        return sql.query(select, LogRows::row, databaseId, id, limit);
     }
 
     /** Returns the newest matching lines before number {@code id}, oldest first. */
     public CompletionStage<List<Row>> before(
             String databaseId, long id, Optional<Instant> since, String text, int limit) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT " + COLUMNS
-                    + " FROM catalog.log_line WHERE database_id = ? AND id < ? AND at >= ?"
-                    + " AND strpos(lower(severity || ' ' || code || ' ' || message), lower(?)) > 0"
-                    + " ORDER BY id DESC LIMIT ?")) {
-                select.setString(1, databaseId);
-                select.setLong(2, id);
-                select.setTimestamp(3, Timestamp.from(since.orElse(Instant.EPOCH)));
-                select.setString(4, text);
-                select.setInt(5, limit);
-                return rows(select).reversed();
-            }
-        });
+        String select = SELECT + " WHERE database_id = ? AND id < ? AND at >= ?"
+                + " AND strpos(lower(severity || ' ' || code || ' ' || message), lower(?)) > 0 ORDER BY id DESC LIMIT ?";
+        return sql.query(select, LogRows::row, databaseId, id, since.orElse(Instant.EPOCH), text, limit)
+                .thenApply(List::reversed);
     }
 
     /** Number of the last line before a time; without one, of the newest; zero if there is none. */
     public CompletionStage<Long> last(String databaseId, Optional<Instant> before) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT id FROM catalog.log_line"
-                    + " WHERE database_id = ? AND (?::timestamptz IS NULL OR at < ?) ORDER BY id DESC LIMIT 1")) {
-                Timestamp time = before.map(Timestamp::from).orElse(null);
-                select.setString(1, databaseId);
-                select.setTimestamp(2, time);
-                select.setTimestamp(3, time);
-                try (ResultSet row = select.executeQuery()) {
-                    return row.next() ? row.getLong(1) : 0L;
-                }
-            }
-        });
+        Conditions wanted = new Conditions().and("database_id = ?", databaseId).andIfPresent("at < ?", before);
+        String select = "SELECT id FROM catalog.log_line" + wanted.where() + " ORDER BY id DESC LIMIT 1";
+        return sql.first(select, NUMBER, wanted.values()).thenApply(id -> id.orElse(0L));
     }
 
-    private static List<Row> rows(PreparedStatement select) throws SQLException {
-        List<Row> found = new ArrayList<>();
-        try (ResultSet rows = select.executeQuery()) {
-            while (rows.next()) {
-                found.add(new Row(
-                        rows.getLong(1),
-                        new LogLine(
-                                rows.getTimestamp(2).toInstant(),
-                                rows.getString(3),
-                                rows.getString(4),
-                                rows.getInt(5),
-                                rows.getString(6))));
-            }
-        }
-        return found;
+    private static Row row(ResultSet row) throws SQLException {
+        Instant at = row.getTimestamp(2).toInstant();
+        return new Row(
+                row.getLong(1), new LogLine(at, row.getString(3), row.getString(4), row.getInt(5), row.getString(6)));
     }
 }

@@ -1,6 +1,10 @@
 package io.spg99.lifecycle.catalog;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
+import static io.spg99.lifecycle.catalog.Queries.FLAG;
+import static io.spg99.lifecycle.catalog.Queries.batch;
+import static io.spg99.lifecycle.catalog.Queries.one;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.MeterBook;
@@ -10,11 +14,8 @@ import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.metrics.Sample;
 import io.spg99.lifecycle.model.Json;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Timestamp;
-import java.sql.Types;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -92,26 +94,20 @@ public final class MeterRows implements MeterStore {
 
     @Override
     public CompletionStage<Done> write(Batch batch) {
-        return sql.transaction(connection -> {
+        return sql.change(connection -> {
             if (isNew(connection, batch)) {
                 add(connection, batch.measured());
                 wakes(connection, batch.woken());
                 UsageRows.add(connection, batch.used());
             }
-            return Done.getInstance();
         });
     }
 
     private boolean isNew(Connection connection, Batch batch) throws SQLException {
-        try (PreparedStatement mark =
-                connection.prepareStatement("INSERT INTO catalog.usage_writer AS old (id, batch, at)"
-                        + " VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET batch = excluded.batch, at = excluded.at"
-                        + " WHERE old.batch < excluded.batch")) {
-            mark.setString(1, batch.writer());
-            mark.setLong(2, batch.number());
-            mark.setTimestamp(3, Timestamp.from(clock.instant()));
-            return mark.executeUpdate() == 1;
-        }
+        String mark = """
+                INSERT INTO catalog.usage_writer AS old (id, batch, at) VALUES (?, ?, ?)
+                ON CONFLICT (id) DO UPDATE SET batch = excluded.batch, at = excluded.at WHERE old.batch < excluded.batch""";
+        return update(connection, mark, batch.writer(), batch.number(), clock.instant()) == 1;
     }
 
     /**
@@ -119,15 +115,7 @@ public final class MeterRows implements MeterStore {
      * were batches if those rows account for every transaction ID from the mark on.
      */
     public CompletionStage<RoutineCommits.Answer> onlyBatchesSince(long mark) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(ONLY_BATCHES)) {
-                select.setLong(1, mark);
-                try (ResultSet row = select.executeQuery()) {
-                    row.next();
-                    return new RoutineCommits.Answer(row.getBoolean(1), row.getLong(2));
-                }
-            }
-        });
+        return sql.one(ONLY_BATCHES, row -> new RoutineCommits.Answer(row.getBoolean(1), row.getLong(2)), mark);
     }
 
     /** In one order on all nodes, so that none waits for another that waits for it. */
@@ -135,56 +123,33 @@ public final class MeterRows implements MeterStore {
         List<Measured> ordered = measured.stream()
                 .sorted(Comparator.comparing(Measured::databaseId).thenComparing(Measured::at))
                 .toList();
-        try (PreparedStatement add = connection.prepareStatement(ADD)) {
-            for (int step : List.of(Math.toIntExact(MeterBook.STEP.toSeconds()), MINUTE)) {
-                for (Measured one : ordered) {
-                    add.setString(1, one.databaseId());
-                    add.setInt(2, step);
-                    add.setTimestamp(3, Timestamp.from(Resolution.floor(one.at(), Duration.ofSeconds(step))));
-                    int next = 4;
-                    for (Figure figure : Figure.values()) {
-                        Optional<Double> value = one.sample().get(figure);
-                        if (value.isPresent()) {
-                            add.setDouble(next++, value.get());
-                        } else {
-                            add.setNull(next++, Types.DOUBLE);
-                        }
-                    }
-                    add.addBatch();
+        for (int step : List.of(Math.toIntExact(MeterBook.STEP.toSeconds()), MINUTE)) {
+            batch(connection, ADD, ordered, one -> {
+                Instant at = Resolution.floor(one.at(), Duration.ofSeconds(step));
+                List<Object> values = new ArrayList<>(List.of(one.databaseId(), step, at));
+                for (Figure figure : Figure.values()) {
+                    values.add(one.sample().get(figure).map(OptionalDouble::of).orElse(OptionalDouble.empty()));
                 }
-            }
-            add.executeBatch();
+                return values;
+            });
         }
     }
 
     private static void wakes(Connection connection, List<Woken> woken) throws SQLException {
-        try (PreparedStatement add = connection.prepareStatement("INSERT INTO catalog.wake (database_id, at, phases)"
-                + " VALUES (?, ?, ?::jsonb) ON CONFLICT DO NOTHING")) {
-            for (Woken wake : woken) {
-                Map<String, Double> seconds = new HashMap<>();
-                wake.phases().forEach((phase, took) -> seconds.put(phase, took.toNanos() / 1e9));
-                add.setString(1, wake.databaseId());
-                add.setTimestamp(2, Timestamp.from(wake.at()));
-                add.setString(3, write(seconds));
-                add.addBatch();
-            }
-            add.executeBatch();
-        }
-    }
-
-    private static String write(Map<String, Double> phases) {
-        try {
-            return Json.MAPPER.writeValueAsString(phases);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("phases not written as JSON", e);
-        }
+        String insert =
+                "INSERT INTO catalog.wake (database_id, at, phases) VALUES (?, ?, ?::jsonb) ON CONFLICT DO NOTHING";
+        batch(connection, insert, woken, wake -> {
+            Map<String, Double> seconds = new HashMap<>();
+            wake.phases().forEach((phase, took) -> seconds.put(phase, took.toNanos() / 1e9));
+            return List.of(wake.databaseId(), wake.at(), Json.write(seconds));
+        });
     }
 
     @Override
     public CompletionStage<Done> tidy() {
         Instant now = clock.instant();
-        return sql.<Done>transaction(connection -> {
-                    if (mayTidy(connection)) {
+        return sql.change(connection -> {
+                    if (one(connection, "SELECT pg_try_advisory_xact_lock(?)", FLAG, LOCK)) {
                         forget(connection, "sample WHERE step = 10 AND at < ?", now.minus(Resolution.FINE_KEPT));
                         forget(connection, "sample WHERE step = 60 AND at < ?", now.minus(Resolution.LONGEST));
                         forget(connection, "wake WHERE at < ?", now.minus(Resolution.LONGEST));
@@ -193,25 +158,12 @@ public final class MeterRows implements MeterStore {
                         UsageRows.noteStored(connection, now);
                         Queries.update(connection, WRITE_HEARTBEAT, now, now.minus(HEARTBEAT));
                     }
-                    return Done.getInstance();
                 })
                 .thenCompose(done -> usage.look());
     }
 
-    private static boolean mayTidy(Connection connection) throws SQLException {
-        try (PreparedStatement lock = connection.prepareStatement("SELECT pg_try_advisory_xact_lock(?)")) {
-            lock.setLong(1, LOCK);
-            try (ResultSet row = lock.executeQuery()) {
-                return row.next() && row.getBoolean(1);
-            }
-        }
-    }
-
     private static void forget(Connection connection, String what, Instant before) throws SQLException {
-        try (PreparedStatement delete = connection.prepareStatement("DELETE FROM catalog." + what)) {
-            delete.setTimestamp(1, Timestamp.from(before));
-            delete.executeUpdate();
-        }
+        update(connection, "DELETE FROM catalog." + what, before);
     }
 
     @Override
@@ -227,22 +179,10 @@ public final class MeterRows implements MeterStore {
 
     /** Steps in which it was awake, in order. */
     public CompletionStage<List<Point>> points(String databaseId, Resolution resolution, Instant from, Instant to) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(THINNED)) {
-                select.setDouble(1, (double) resolution.step().toSeconds());
-                select.setString(2, databaseId);
-                select.setInt(3, Math.toIntExact(resolution.source().toSeconds()));
-                select.setTimestamp(4, Timestamp.from(from));
-                select.setTimestamp(5, Timestamp.from(to));
-                List<Point> points = new ArrayList<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        points.add(new Point(rows.getTimestamp(1).toInstant(), sample(rows)));
-                    }
-                }
-                return points;
-            }
-        });
+        double step = (double) resolution.step().toSeconds();
+        int source = Math.toIntExact(resolution.source().toSeconds());
+        Queries.Reader<Point> point = row -> new Point(row.getTimestamp(1).toInstant(), sample(row));
+        return sql.query(THINNED, point, step, databaseId, source, from, to);
     }
 
     private static Sample sample(ResultSet row) throws SQLException {
@@ -259,28 +199,10 @@ public final class MeterRows implements MeterStore {
 
     /** Newest first. */
     public CompletionStage<List<Wake>> wakes(String databaseId, Instant from, int limit) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement("SELECT at, phases FROM catalog.wake"
-                    + " WHERE database_id = ? AND at >= ? ORDER BY at DESC LIMIT ?")) {
-                select.setString(1, databaseId);
-                select.setTimestamp(2, Timestamp.from(from));
-                select.setInt(3, limit);
-                List<Wake> wakes = new ArrayList<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        wakes.add(new Wake(rows.getTimestamp(1).toInstant(), read(rows.getString(2))));
-                    }
-                }
-                return wakes;
-            }
-        });
-    }
-
-    private static JsonNode read(String json) {
-        try {
-            return Json.MAPPER.readTree(json);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("catalog holds phases that are no JSON", e);
-        }
+        String select =
+                "SELECT at, phases FROM catalog.wake WHERE database_id = ? AND at >= ? ORDER BY at DESC LIMIT ?";
+        Queries.Reader<Wake> wake =
+                row -> new Wake(row.getTimestamp(1).toInstant(), Json.read(row.getString(2), JsonNode.class));
+        return sql.query(select, wake, databaseId, from, limit);
     }
 }

@@ -1,12 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.one;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -27,24 +28,8 @@ final class Migrations {
             "009-statement.sql");
 
     /**
-     * The version of a catalog whose databases may share layers in object storage. The garbage collector of a program
-     * that knows only version 9 would delete such layers, and that program refuses this version. It has no file,
-     * because it is recorded with the first branch or restore, and not at a start.
-     */
-    static final int SHARED_LAYERS = 10;
-
-    /** The version of a catalog whose platform has used a feature of format 5. It has no file either. */
-    static final int FORMAT_5 = 11;
-
-    /** The version of a catalog whose platform has put a database into a Safekeeper group other than the first. */
-    static final int GROUPS = 12;
-
-    /** The version of a catalog whose platform has used a feature of format 7. */
-    static final int FORMAT_7 = 13;
-
-    /**
-     * The version of a catalog that keeps a deleted database. It is the only one that is taken back, with the last purge,
-     * so that an ordinary deletion does not bar the way back to the previous release for ever.
+     * The version of a catalog that keeps a deleted database. Unlike those of a {@link Format}, it is taken back with the
+     * last purge, so that an ordinary deletion does not bar the way back to the previous release for ever.
      */
     static final int KEEPS_DELETED = 14;
 
@@ -66,7 +51,7 @@ final class Migrations {
                 statement.execute("CREATE SCHEMA IF NOT EXISTS catalog");
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
-                int version = version(statement);
+                int version = version(connection);
                 if (version > KEEPS_DELETED) {
                     throw new SQLException("catalog is newer than this program: found=" + version + " known="
                             + KEEPS_DELETED + "; run the newer program");
@@ -103,34 +88,23 @@ final class Migrations {
         }
     }
 
-    /** Records {@link #SHARED_LAYERS} in the caller's transaction. Repeating it is harmless. */
-    static void refuseOlderPrograms(Connection connection) throws SQLException {
-        record(connection, SHARED_LAYERS);
+    /** Records the format's version in the caller's transaction. Repeating it is harmless. */
+    static void record(Connection connection, Format format) throws SQLException {
+        update(
+                connection,
+                "INSERT INTO catalog.migration (version) VALUES (?) ON CONFLICT DO NOTHING",
+                format.catalogVersion());
     }
 
-    /** Records a version that has no file. */
-    static void record(Connection connection, int version) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute(
-                    "INSERT INTO catalog.migration (version) VALUES (" + version + ") ON CONFLICT DO NOTHING");
-        }
-    }
-
-    static int version(Statement statement) throws SQLException {
-        try (ResultSet rows = statement.executeQuery("SELECT coalesce(max(version), 0) FROM catalog.migration")) {
-            rows.next();
-            return rows.getInt(1);
-        }
+    static int version(Connection connection) throws SQLException {
+        return one(connection, "SELECT coalesce(max(version), 0) FROM catalog.migration", row -> row.getInt(1));
     }
 
     private static void apply(Connection connection, int version) throws SQLException {
         connection.setAutoCommit(false);
-        try (Statement statement = connection.createStatement();
-                PreparedStatement done =
-                        connection.prepareStatement("INSERT INTO catalog.migration (version) VALUES (?)")) {
+        try (Statement statement = connection.createStatement()) {
             statement.execute(script(FILES.get(version - 1)));
-            done.setInt(1, version);
-            done.executeUpdate();
+            update(connection, "INSERT INTO catalog.migration (version) VALUES (?)", version);
             connection.commit();
         } catch (SQLException e) {
             connection.rollback();

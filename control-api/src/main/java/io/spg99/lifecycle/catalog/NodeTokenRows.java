@@ -1,8 +1,9 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
 import java.time.Clock;
@@ -34,21 +35,19 @@ final class NodeTokenRows implements NodeTokens {
 
     @Override
     public CompletionStage<Done> add(String token, Terms terms) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement clean =
-                            connection.prepareStatement("DELETE FROM catalog.node_token WHERE expires_at < ?");
-                    PreparedStatement insert = connection.prepareStatement(INSERT)) {
-                clean.setTimestamp(1, Timestamp.from(clock.instant().minus(REMEMBERED)));
-                clean.executeUpdate();
-                insert.setBytes(1, Secrets.hash(token));
-                insert.setArray(
-                        2, connection.createArrayOf("text", terms.roles().toArray()));
-                insert.setTimestamp(3, Timestamp.from(terms.expiresAt()));
-                insert.setTimestamp(4, terms.usedAt().map(Timestamp::from).orElse(null));
-                insert.setString(5, terms.keyId().orElse(null));
-                insert.executeUpdate();
-                return Done.getInstance();
-            }
+        return sql.change(connection -> {
+            update(
+                    connection,
+                    "DELETE FROM catalog.node_token WHERE expires_at < ?",
+                    clock.instant().minus(REMEMBERED));
+            update(
+                    connection,
+                    INSERT,
+                    Secrets.hash(token),
+                    terms.roles(),
+                    terms.expiresAt(),
+                    terms.usedAt(),
+                    terms.keyId());
         });
     }
 
@@ -62,31 +61,21 @@ final class NodeTokenRows implements NodeTokens {
         return sql.transaction(connection -> {
             Verdict verdict = verdict(connection, token, roles);
             if (verdict instanceof Verdict.Good) {
-                try (PreparedStatement update =
-                        connection.prepareStatement("UPDATE catalog.node_token SET used_at = ? WHERE hash = ?")) {
-                    update.setTimestamp(1, Timestamp.from(clock.instant()));
-                    update.setBytes(2, Secrets.hash(token));
-                    update.executeUpdate();
-                }
+                String use = "UPDATE catalog.node_token SET used_at = ? WHERE hash = ?";
+                update(connection, use, clock.instant(), Secrets.hash(token));
             }
             return verdict;
         });
     }
 
     private Verdict verdict(Connection connection, String token, Set<String> roles) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(
-                "SELECT roles, expires_at, used_at FROM catalog.node_token WHERE hash = ? FOR UPDATE")) {
-            select.setBytes(1, Secrets.hash(token));
-            try (ResultSet row = select.executeQuery()) {
-                if (!row.next()) {
-                    return new Verdict.Unknown();
-                }
-                return new Terms(
-                                Set.of((String[]) row.getArray(1).getArray()),
-                                row.getTimestamp(2).toInstant(),
-                                Optional.ofNullable(row.getTimestamp(3)).map(Timestamp::toInstant))
-                        .verdict(roles, clock.instant());
-            }
-        }
+        String select = "SELECT roles, expires_at, used_at FROM catalog.node_token WHERE hash = ? FOR UPDATE";
+        Queries.Reader<Terms> reader = row -> new Terms(
+                Set.of((String[]) row.getArray(1).getArray()),
+                row.getTimestamp(2).toInstant(),
+                Optional.ofNullable(row.getTimestamp(3)).map(Timestamp::toInstant));
+        return first(connection, select, reader, Secrets.hash(token))
+                .map(terms -> terms.verdict(roles, clock.instant()))
+                .orElseGet(Verdict.Unknown::new);
     }
 }

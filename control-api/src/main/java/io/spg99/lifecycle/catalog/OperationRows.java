@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
-import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.lifecycle.model.Json;
@@ -14,12 +16,10 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
 import org.apache.pekko.Done;
 
 /** The records of long operations. An outcome stays for {@link #KEPT_DAYS} days. */
@@ -107,11 +107,7 @@ public final class OperationRows {
     static void project(Connection connection, String databaseId, long sequence, OperationReport report)
             throws SQLException {
         if (!report.changed().isEmpty()) {
-            update(
-                    connection,
-                    PROJECT,
-                    sequence,
-                    Json.MAPPER.valueToTree(report.changed()).toString());
+            update(connection, PROJECT, sequence, Json.write(report.changed()));
         }
         if (report.changed().stream().anyMatch(operation -> operation.state() != State.RUNNING)) {
             forgetOld(connection);
@@ -121,11 +117,11 @@ public final class OperationRows {
             update(
                     connection,
                     END_ORPHANS,
-                    ended.succeeded().toArray(String[]::new),
-                    Json.MAPPER.valueToTree(ended.errors()).toString(),
+                    ended.succeeded(),
+                    Json.write(ended.errors()),
                     databaseId,
                     sequence,
-                    report.changed().stream().map(LongOperation::id).toArray(String[]::new));
+                    report.changed().stream().map(LongOperation::id).toList());
         }
     }
 
@@ -146,94 +142,59 @@ public final class OperationRows {
 
     /** Returns the ID of the running operation of this kind on a node or a group, and begins one if there is none. */
     public CompletionStage<String> begin(Kind kind, String target) {
+        String select =
+                "SELECT id FROM catalog.operation WHERE state = 'running' AND database_id IS NULL AND kind = ? AND target = ?";
+        String insert = "INSERT INTO catalog.operation (kind, target) VALUES (?, ?) RETURNING id";
         return sql.transaction(connection -> {
-            query(connection, "SELECT pg_advisory_xact_lock(hashtext(?))", row -> true, "operation " + target);
+            update(connection, "SELECT pg_advisory_xact_lock(hashtext(?))", "operation " + target);
             forgetOld(connection);
-            List<String> running = query(
-                    connection,
-                    "SELECT id FROM catalog.operation WHERE state = 'running' AND database_id IS NULL AND kind = ? AND target = ?",
-                    row -> row.getString(1),
-                    kind.word(),
-                    target);
-            return running.isEmpty()
-                    ? query(
-                                    connection,
-                                    "INSERT INTO catalog.operation (kind, target) VALUES (?, ?) RETURNING id",
-                                    row -> row.getString(1),
-                                    kind.word(),
-                                    target)
-                            .getFirst()
-                    : running.getFirst();
+            Optional<String> running = first(connection, select, TEXT, kind.word(), target);
+            return running.isPresent() ? running.get() : one(connection, insert, TEXT, kind.word(), target);
         });
     }
 
     /** Returns the running operations that belong to no database. */
     public CompletionStage<List<LongOperation>> runningOnPlatform() {
-        return sql.transaction(connection -> query(
-                connection,
-                "SELECT * FROM catalog.operation WHERE state = 'running' AND database_id IS NULL",
-                row -> row(row).operation()));
+        String select = "SELECT * FROM catalog.operation WHERE state = 'running' AND database_id IS NULL";
+        return sql.query(select, row -> row(row).operation());
     }
 
     /** Stores the progress or the outcome of an operation, unless it has an outcome already. */
     public CompletionStage<Done> advance(LongOperation operation) {
-        return sql.transaction(connection -> {
-            update(
-                    connection,
-                    "UPDATE catalog.operation SET state = ?, progress = ?, error = ?, ended_at = ?::timestamptz WHERE id = ? AND state = 'running'",
-                    operation.state().word(),
-                    operation.progress().orElse(null),
-                    operation.error().orElse(null),
-                    operation.endedAt().orElse(null),
-                    operation.id());
-            return Done.getInstance();
-        });
+        return sql.update(
+                "UPDATE catalog.operation SET state = ?, progress = ?, error = ?, ended_at = ?::timestamptz WHERE id = ? AND state = 'running'",
+                operation.state().word(),
+                operation.progress(),
+                operation.error(),
+                operation.endedAt(),
+                operation.id());
     }
 
     /** Ends the drain or the recovery of a group that has no database left. */
     public CompletionStage<Done> groupIsEmpty(SafekeeperGroup group) {
-        return sql.transaction(connection -> {
-            update(
-                    connection,
-                    "UPDATE catalog.operation SET state = 'succeeded', progress = NULL, ended_at = now()"
-                            + " WHERE state = 'running' AND database_id IS NULL AND kind IN ('group_drain', 'group_recovery') AND target = ?"
-                            + " AND NOT EXISTS (SELECT FROM catalog.database d WHERE " + GroupRows.GROUP + " = ?)",
-                    group.toString(),
-                    group.number());
-            return Done.getInstance();
-        });
+        String end = "UPDATE catalog.operation SET state = 'succeeded', progress = NULL, ended_at = now()"
+                + " WHERE state = 'running' AND database_id IS NULL AND kind IN ('group_drain', 'group_recovery') AND target = ?"
+                + " AND NOT EXISTS (SELECT FROM catalog.database d WHERE " + GroupRows.GROUP + " = ?)";
+        return sql.update(end, group.toString(), group.number());
     }
 
     public CompletionStage<Optional<Row>> find(String id) {
-        return sql.transaction(connection ->
-                query(connection, "SELECT * FROM " + SHOWN + "WHERE id = ?", OperationRows::row, id).stream()
-                        .findFirst());
+        return sql.first("SELECT * FROM " + SHOWN + "WHERE id = ?", OperationRows::row, id);
     }
 
     /** Lists the newest first. A name means the database that has it now, and those that had it earlier. */
     public CompletionStage<Page<LongOperation>> list(Filter filter, int limit, long offset) {
-        List<Object> values = new ArrayList<>();
-        StringBuilder from = new StringBuilder(" FROM " + SHOWN + "WHERE true");
-        BiConsumer<String, List<String>> require = (condition, given) -> {
-            from.append(" AND ").append(condition);
-            values.addAll(given);
-        };
-        filter.tenantId().ifPresent(id -> require.accept("tenant_id = ?", List.of(id)));
-        filter.state().ifPresent(state -> require.accept("state = ?", List.of(state.word())));
-        filter.kind().ifPresent(kind -> require.accept("kind = ?", List.of(kind.word())));
-        filter.database()
-                .ifPresent(
-                        names -> require.accept("""
+        Conditions wanted = new Conditions()
+                .andIfPresent("tenant_id = ?", filter.tenantId())
+                .andIfPresent("state = ?", filter.state().map(State::word))
+                .andIfPresent("kind = ?", filter.kind().map(Kind::word));
+        String named = """
                 ((tenant = ? AND database = ?) OR database_id = (
-                    SELECT d.id FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id WHERE t.name = ? AND d.name = ?))""", List.of(names.get(0), names.get(1), names.get(0), names.get(1))));
-        return sql.transaction(connection -> new Page<>(
-                query(
-                        connection,
-                        "SELECT *" + from + " ORDER BY started_at DESC, id LIMIT " + limit + " OFFSET " + offset,
-                        row -> row(row).operation(),
-                        values.toArray()),
-                query(connection, "SELECT count(*)" + from, row -> row.getLong(1), values.toArray())
-                        .getFirst()));
+                    SELECT d.id FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id WHERE t.name = ? AND d.name = ?))""";
+        filter.database().ifPresent(names -> wanted.and(named, names.get(0), names.get(1), names.get(0), names.get(1)));
+        String from = " FROM " + SHOWN + wanted.where();
+        String select = "SELECT *" + from + " ORDER BY started_at DESC, id";
+        return sql.page(select, "SELECT count(*)" + from, row -> row(row).operation(), limit, offset, wanted.values());
     }
 
     private static Row row(ResultSet row) throws SQLException {
@@ -248,7 +209,7 @@ public final class OperationRows {
                         text(row, "target"),
                         text(row, "progress"),
                         text(row, "error"),
-                        List.of(DatabaseRows.read(row.getString("losses"), Loss[].class)),
+                        List.of(Json.read(row.getString("losses"), Loss[].class)),
                         row.getTimestamp("started_at").toInstant(),
                         Optional.ofNullable(row.getTimestamp("ended_at")).map(Timestamp::toInstant)),
                 text(row, "tenant_id"),

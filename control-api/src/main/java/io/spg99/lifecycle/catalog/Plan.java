@@ -1,8 +1,11 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.NUMBER;
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.one;
+
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.Locale;
@@ -53,15 +56,9 @@ public enum Plan {
         String counted = what.equals("tenant")
                 ? ""
                 : " WHERE name NOT IN ('" + String.join("', '", SiblingRows.MAINTENANCE) + "')";
-        try (PreparedStatement count =
-                        connection.prepareStatement("SELECT count(name) FROM catalog." + what + counted);
-                ResultSet row = count.executeQuery()) {
-            row.next();
-            if (row.getLong(1) >= limit) {
-                throw new CatalogLimit(
-                        "the plan %s allows %d %s%s: delete one that you do not need, or choose the plan %s"
-                                .formatted(plan.word(), limit, what, limit == 1 ? "" : "s", STANDARD_PAYG.word()));
-            }
+        if (one(connection, "SELECT count(name) FROM catalog." + what + counted, NUMBER) >= limit) {
+            throw new CatalogLimit("the plan %s allows %d %s%s: delete one that you do not need, or choose the plan %s"
+                    .formatted(plan.word(), limit, what, limit == 1 ? "" : "s", STANDARD_PAYG.word()));
         }
     }
 
@@ -71,13 +68,9 @@ public enum Plan {
 
     /** An unknown plan, written by a newer version, has no limits here. */
     private static Plan read(Connection connection, String lock) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT plan FROM catalog.account WHERE id = ?" + lock)) {
-            select.setString(1, Account.ONLY);
-            try (ResultSet row = select.executeQuery()) {
-                return row.next() ? parse(row.getString(1)).orElse(STANDARD_PAYG) : STANDARD_PAYG;
-            }
-        }
+        return first(connection, "SELECT plan FROM catalog.account WHERE id = ?" + lock, TEXT, Account.ONLY)
+                .flatMap(Plan::parse)
+                .orElse(STANDARD_PAYG);
     }
 
     /** Why nothing may wake, with this much used in the month; empty if it may. */

@@ -1,10 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.FLAG;
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.first;
+import static io.spg99.lifecycle.catalog.Queries.one;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -50,7 +53,7 @@ public final class PlatformKeyRows {
 
     /** Also reads the catalog of an earlier release, which lacks the table. */
     public static Fingerprints fingerprints(Connection connection) throws SQLException {
-        return exists(connection, "catalog.platform_key")
+        return hasTable(connection, "catalog.platform_key")
                 ? new Fingerprints(read(connection, MASTER_KEY), read(connection, CA))
                 : new Fingerprints(Optional.empty(), Optional.empty());
     }
@@ -64,7 +67,7 @@ public final class PlatformKeyRows {
     public static long unreadable(Connection connection, byte[] key) throws SQLException {
         long count = 0;
         for (SealedColumn column : SEALED) {
-            if (exists(connection, column.table())) {
+            if (hasTable(connection, column.table())) {
                 String inUse = column.equals(KeptAnswers.SEALED) ? KeptAnswers.UNEXPIRED : ALL_ROWS;
                 count += column.count(connection, inUse, key, false);
             }
@@ -72,11 +75,8 @@ public final class PlatformKeyRows {
         return count;
     }
 
-    private static boolean exists(Connection connection, String table) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT to_regclass('" + table + "') IS NOT NULL")) {
-            return row.next() && row.getBoolean(1);
-        }
+    private static boolean hasTable(Connection connection, String table) throws SQLException {
+        return one(connection, "SELECT to_regclass(?) IS NOT NULL", FLAG, table);
     }
 
     /** Returns the fingerprint of the key that seals. It cannot change before the caller's transaction ends. */
@@ -164,37 +164,24 @@ public final class PlatformKeyRows {
     }
 
     private static void lockExclusively(Connection connection) throws SQLException {
-        try (Statement settings = connection.createStatement()) {
-            // A frozen node keeps its shared lock, and all other sealing queues behind this request.
-            settings.execute("SET LOCAL lock_timeout = '3s'");
-        }
+        // A frozen node keeps its shared lock, and all other sealing queues behind this request.
+        update(connection, "SET LOCAL lock_timeout = '3s'");
         lock(connection, "pg_advisory_xact_lock");
     }
 
     /** A statement of its own, so that the next one sees what was committed while this one waited. */
     private static void lock(Connection connection, String function) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("SELECT " + function + "(" + LOCK + ")");
-        }
+        update(connection, "SELECT " + function + "(?)", LOCK);
     }
 
     private static Optional<String> read(Connection connection, String kind) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT fingerprint FROM catalog.platform_key WHERE kind = ?")) {
-            select.setString(1, kind);
-            try (ResultSet row = select.executeQuery()) {
-                return row.next() ? Optional.of(row.getString(1)) : Optional.empty();
-            }
-        }
+        return first(connection, "SELECT fingerprint FROM catalog.platform_key WHERE kind = ?", TEXT, kind);
     }
 
     private static Done write(Connection connection, String kind, String fingerprint) throws SQLException {
-        try (PreparedStatement upsert = connection.prepareStatement("INSERT INTO catalog.platform_key VALUES (?, ?)"
-                + " ON CONFLICT (kind) DO UPDATE SET fingerprint = excluded.fingerprint")) {
-            upsert.setString(1, kind);
-            upsert.setString(2, fingerprint);
-            upsert.executeUpdate();
-            return Done.getInstance();
-        }
+        update(connection, """
+                INSERT INTO catalog.platform_key VALUES (?, ?)
+                ON CONFLICT (kind) DO UPDATE SET fingerprint = excluded.fingerprint""", kind, fingerprint);
+        return Done.getInstance();
     }
 }

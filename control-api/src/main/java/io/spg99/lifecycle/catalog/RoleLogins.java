@@ -1,13 +1,14 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.generation.LoginScope;
 import java.sql.Array;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -24,8 +25,6 @@ final class RoleLogins {
         WRITER,
         SEAL
     }
-
-    private static final String REMOVE = "DELETE FROM catalog.login WHERE database_id = ? AND role <> ALL (?)";
 
     private static final String READ_ALL =
             "SELECT role, verifier, extract(epoch FROM valid_until)::bigint FROM catalog.login WHERE database_id = ?";
@@ -88,54 +87,29 @@ final class RoleLogins {
     }
 
     static CompletionStage<List<Login>> read(Sql sql, String databaseId) {
-        return read(sql, READ_ALL, databaseId);
+        return sql.query(READ_ALL, RoleLogins::login, databaseId);
     }
 
     /** Returns the logins whose passwords were set in the database itself, oldest first. */
     static CompletionStage<List<Login>> readOwn(Sql sql, String databaseId) {
-        return read(sql, READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role", databaseId);
+        return sql.query(
+                READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role", RoleLogins::login, databaseId);
     }
 
-    private static CompletionStage<List<Login>> read(Sql sql, String query, String databaseId) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(query)) {
-                select.setString(1, databaseId);
-                return logins(select);
-            }
-        });
-    }
-
-    private static List<Login> logins(PreparedStatement select) throws SQLException {
-        List<Login> logins = new ArrayList<>();
-        try (ResultSet rows = select.executeQuery()) {
-            while (rows.next()) {
-                Optional<Long> validUntil = Optional.ofNullable(rows.getObject(3, Long.class));
-                logins.add(new Login(rows.getString(1), rows.getString(2), validUntil));
-            }
-        }
-        return logins;
+    private static Login login(ResultSet row) throws SQLException {
+        return new Login(row.getString(1), row.getString(2), Optional.ofNullable(row.getObject(3, Long.class)));
     }
 
     private static int removeOthers(Connection connection, String databaseId, LoginScope scope, List<Login> logins)
             throws SQLException {
-        boolean named = !scope.roles().isEmpty();
-        String inScope = named
-                ? " AND role = ANY (?)"
-                : " AND role COLLATE \"C\" > ?" + (scope.through().isPresent() ? " AND role COLLATE \"C\" <= ?" : "");
-        try (PreparedStatement delete = connection.prepareStatement(REMOVE + inScope)) {
-            delete.setString(1, databaseId);
-            delete.setArray(2, roles(connection, logins));
-            if (named) {
-                delete.setArray(
-                        3, connection.createArrayOf("text", scope.roles().toArray()));
-            } else {
-                delete.setString(3, scope.after());
-                if (scope.through().isPresent()) {
-                    delete.setString(4, scope.through().get());
-                }
-            }
-            return delete.executeUpdate();
+        Conditions others = new Conditions().and("database_id = ? AND role <> ALL (?)", databaseId, roles(logins));
+        if (scope.roles().isEmpty()) {
+            others.and("role COLLATE \"C\" > ?", scope.after())
+                    .andIfPresent("role COLLATE \"C\" <= ?", scope.through());
+        } else {
+            others.and("role = ANY (?)", scope.roles());
         }
+        return update(connection, "DELETE FROM catalog.login" + others.where(), others.values());
     }
 
     /** Returns the logins that the catalog lacks, or has with other values. */
@@ -144,12 +118,8 @@ final class RoleLogins {
         if (logins.isEmpty()) {
             return logins;
         }
-        try (PreparedStatement select = connection.prepareStatement(READ)) {
-            select.setString(1, databaseId);
-            select.setArray(2, roles(connection, logins));
-            Set<Login> stored = new HashSet<>(logins(select));
-            return logins.stream().filter(login -> !stored.contains(login)).toList();
-        }
+        Set<Login> stored = new HashSet<>(query(connection, READ, RoleLogins::login, databaseId, roles(logins)));
+        return logins.stream().filter(login -> !stored.contains(login)).toList();
     }
 
     private static int upsert(Connection connection, String databaseId, List<Login> logins, Sender sender)
@@ -157,33 +127,20 @@ final class RoleLogins {
         if (logins.isEmpty()) {
             return 0;
         }
-        Object[] verifiers = logins.stream().map(Login::verifier).toArray();
-        Object[] ends =
-                logins.stream().map(login -> login.validUntil().orElse(null)).toArray();
-        try (PreparedStatement insert = connection.prepareStatement(WRITE)) {
-            insert.setBoolean(1, sender == Sender.WRITER);
-            insert.setArray(2, roles(connection, logins));
-            insert.setArray(3, connection.createArrayOf("text", verifiers));
-            insert.setArray(4, connection.createArrayOf("int8", ends));
-            insert.setString(5, databaseId);
-            return insert.executeUpdate();
-        }
+        List<String> verifiers = logins.stream().map(Login::verifier).toList();
+        Array ends = connection.createArrayOf(
+                "int8",
+                logins.stream().map(login -> login.validUntil().orElse(null)).toArray());
+        return update(connection, WRITE, sender == Sender.WRITER, roles(logins), verifiers, ends, databaseId);
     }
 
     private static void trackOwn(Connection connection, String databaseId, List<Login> written, Sender sender)
             throws SQLException {
-        try (PreparedStatement track =
-                        connection.prepareStatement(sender == Sender.WRITER ? REMEMBER_OWN : RECOGNISE_OWN);
-                PreparedStatement forget = connection.prepareStatement(FORGET_OLDEST)) {
-            track.setString(1, databaseId);
-            track.setArray(2, roles(connection, written));
-            track.executeUpdate();
-            forget.setString(1, databaseId);
-            forget.executeUpdate();
-        }
+        update(connection, sender == Sender.WRITER ? REMEMBER_OWN : RECOGNISE_OWN, databaseId, roles(written));
+        update(connection, FORGET_OLDEST, databaseId);
     }
 
-    private static Array roles(Connection connection, List<Login> logins) throws SQLException {
-        return connection.createArrayOf("text", logins.stream().map(Login::role).toArray());
+    private static List<String> roles(List<Login> logins) {
+        return logins.stream().map(Login::role).toList();
     }
 }

@@ -1,15 +1,17 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.scan;
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * A column whose values are sealed with the master key.
@@ -39,36 +41,32 @@ record SealedColumn(String table, String column, List<String> primaryKey, Functi
             throws SQLException {
         String key = String.join(", ", primaryKey);
         String marks = String.join(", ", Collections.nCopies(primaryKey.size(), "?"));
-        try (Statement settings = connection.createStatement();
-                PreparedStatement select = connection.prepareStatement(
-                        ("SELECT %1$s, %2$s FROM %3$s WHERE (%1$s) > (%4$s) AND %2$s IS NOT NULL"
-                                        + " ORDER BY %1$s LIMIT %5$d")
-                                .formatted(key, column, table, marks, BATCH));
-                // A value that has changed meanwhile was sealed with the new key.
-                PreparedStatement update =
-                        connection.prepareStatement("UPDATE %1$s SET %2$s = ? WHERE %2$s = ? AND (%3$s) = (%4$s)"
-                                .formatted(table, column, key, marks))) {
-            // Below deadlock_timeout, so that in a deadlock this transaction fails and not a user's.
-            settings.execute("SET LOCAL lock_timeout = '500ms'");
-            bind(select, 1, after);
-            select.setFetchSize(FETCH);
+        String select =
+                "SELECT %1$s, %2$s FROM %3$s WHERE (%1$s) > (%4$s) AND %2$s IS NOT NULL ORDER BY %1$s LIMIT %5$d"
+                        .formatted(key, column, table, marks, BATCH);
+        // A value that has changed meanwhile was sealed with the new key.
+        String replace =
+                "UPDATE %1$s SET %2$s = ? WHERE %2$s = ? AND (%3$s) = (%4$s)".formatted(table, column, key, marks);
+        Queries.Reader<Optional<List<String>>> resealAll = rows -> {
             Optional<List<String>> last = Optional.empty();
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    List<String> row = keyOf(rows);
-                    byte[] sealed = rows.getBytes(column);
-                    Optional<byte[]> resealed = masterKey.reseal(sealed, place.apply(row), fingerprint);
-                    if (resealed.isPresent()) {
-                        update.setBytes(1, resealed.get());
-                        update.setBytes(2, sealed);
-                        bind(update, 3, row);
-                        update.executeUpdate();
-                    }
-                    last = Optional.of(row);
+            while (rows.next()) {
+                List<String> row = keyOf(rows);
+                byte[] sealed = rows.getBytes(column);
+                Optional<byte[]> resealed = masterKey.reseal(sealed, place.apply(row), fingerprint);
+                if (resealed.isPresent()) {
+                    update(
+                            connection,
+                            replace,
+                            Stream.concat(Stream.of(resealed.get(), sealed), row.stream())
+                                    .toArray());
                 }
+                last = Optional.of(row);
             }
             return last;
-        }
+        };
+        // Below deadlock_timeout, so that in a deadlock this transaction fails and not a user's.
+        update(connection, "SET LOCAL lock_timeout = '500ms'");
+        return scan(connection, FETCH, select, resealAll, after.toArray());
     }
 
     /**
@@ -78,20 +76,17 @@ record SealedColumn(String table, String column, List<String> primaryKey, Functi
      * @param condition selects the rows, in SQL
      */
     long count(Connection connection, String condition, byte[] key, boolean opened) throws SQLException {
-        try (PreparedStatement select =
-                connection.prepareStatement("SELECT %1$s, %2$s FROM %3$s WHERE %2$s IS NOT NULL AND %4$s"
-                        .formatted(String.join(", ", primaryKey), column, table, condition))) {
-            select.setFetchSize(FETCH);
+        String select = "SELECT %1$s, %2$s FROM %3$s WHERE %2$s IS NOT NULL AND %4$s"
+                .formatted(String.join(", ", primaryKey), column, table, condition);
+        return scan(connection, FETCH, select, rows -> {
             long count = 0;
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    if (MasterKey.opens(key, rows.getBytes(column), place.apply(keyOf(rows))) == opened) {
-                        count++;
-                    }
+            while (rows.next()) {
+                if (MasterKey.opens(key, rows.getBytes(column), place.apply(keyOf(rows))) == opened) {
+                    count++;
                 }
             }
             return count;
-        }
+        });
     }
 
     private List<String> keyOf(ResultSet row) throws SQLException {
@@ -100,11 +95,5 @@ record SealedColumn(String table, String column, List<String> primaryKey, Functi
             values.add(row.getString(name));
         }
         return values;
-    }
-
-    private static void bind(PreparedStatement statement, int first, List<String> values) throws SQLException {
-        for (int i = 0; i < values.size(); i++) {
-            statement.setString(first + i, values.get(i));
-        }
     }
 }

@@ -1,9 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.gateway.login.ScramVerifier;
+import io.spg99.storage.file.Digests;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Base64;
 
@@ -63,11 +62,7 @@ public final class Secrets {
 
     /** What is stored of an API key. It has 256 random bits: no salt and no slow hash are needed. */
     static byte[] hash(String apiKey) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(apiKey.getBytes(StandardCharsets.UTF_8));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java lacks SHA-256", e);
-        }
+        return Digests.sha256().digest(apiKey.getBytes(StandardCharsets.UTF_8));
     }
 
     private byte[] bytes(int count) {

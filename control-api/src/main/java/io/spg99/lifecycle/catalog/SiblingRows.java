@@ -1,14 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.update;
+
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Limits;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Types;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -25,7 +24,7 @@ public final class SiblingRows {
                    s.created_by, coalesce(s.is_template, false), coalesce(s.allows_connections, true),
                    EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id),
                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id), d.name
-            FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+            FROM catalog.listed_database d JOIN catalog.tenant t ON t.id = d.tenant_id
             LEFT JOIN catalog.allowed_addresses a ON a.database_id = d.id
             LEFT JOIN catalog.sql_database s ON s.database_id = d.id
             """;
@@ -35,10 +34,10 @@ public final class SiblingRows {
             WITH own AS (
                 SELECT (d.view ->> 'max_storage_bytes')::bigint AS storage, (d.view ->> 'max_wal_rate')::bigint AS rate,
                        d.view IS NOT NULL AS described, coalesce(a.ranges, '{}') AS ranges
-                FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+                FROM catalog.listed_database d JOIN catalog.tenant t ON t.id = d.tenant_id
                 LEFT JOIN catalog.allowed_addresses a ON a.database_id = d.id
-                WHERE t.pg_user = ? AND d.name IS NOT NULL)
-            SELECT id, name, created_at,
+                WHERE t.pg_user = ?)
+            SELECT id, name, pg_user, deleting, created_at,
                    (SELECT max(storage) FROM own WHERE described HAVING count(storage) = count(*)),
                    (SELECT max(rate) FROM own WHERE described HAVING count(rate) = count(*)),
                    (SELECT array_agg(DISTINCT one ORDER BY one) FROM own, unnest(ranges) one
@@ -73,98 +72,60 @@ public final class SiblingRows {
     }
 
     public CompletionStage<Optional<Entry>> withId(String databaseId) {
-        return select("WHERE d.id = ? AND d.name IS NOT NULL", databaseId)
-                .thenApply(found -> found.stream().findFirst());
+        return sql.first(SELECT + "WHERE d.id = ?", SiblingRows::entry, databaseId);
     }
 
     public CompletionStage<Optional<Entry>> named(String tenantId, String name) {
-        return select("WHERE d.tenant_id = ? AND d.name = ?", tenantId, name)
-                .thenApply(found -> found.stream().findFirst());
+        return sql.first(SELECT + "WHERE d.tenant_id = ? AND d.name = ?", SiblingRows::entry, tenantId, name);
     }
 
     /** Returns the databases of the caller's tenant in the order of their names, without those that are being deleted. */
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String afterName, int limit) {
-        return select(
-                "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit,
-                caller.tenantId(),
-                afterName);
+        String where = "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit;
+        return sql.query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);
     }
 
-    private CompletionStage<List<Entry>> select(String condition, String... values) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(SELECT + condition)) {
-                for (int i = 0; i < values.length; i++) {
-                    select.setString(i + 1, values[i]);
-                }
-                List<Entry> found = new ArrayList<>();
-                try (ResultSet rows = select.executeQuery()) {
-                    while (rows.next()) {
-                        found.add(new Entry(
-                                DatabaseRows.row(rows),
-                                AllowedAddressRows.ranges(rows, 6),
-                                new Attributes(
-                                        Optional.ofNullable(rows.getString(7)), rows.getBoolean(8), rows.getBoolean(9)),
-                                rows.getBoolean(10),
-                                rows.getBoolean(11)));
-                    }
-                }
-                return found;
-            }
-        });
+    private static Entry entry(ResultSet row) throws SQLException {
+        return new Entry(
+                DatabaseRows.row(row),
+                AllowedAddressRows.ranges(row, 6),
+                new Attributes(Optional.ofNullable(row.getString(7)), row.getBoolean(8), row.getBoolean(9)),
+                row.getBoolean(10),
+                row.getBoolean(11));
     }
 
     /** Returns empty if no tenant has this user. A tenant without databases has no limits, and allows all addresses. */
     public CompletionStage<Optional<Widest>> widest(String pgUser) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(WIDEST)) {
-                select.setString(1, pgUser);
-                select.setString(2, pgUser);
-                try (ResultSet row = select.executeQuery()) {
-                    if (!row.next()) {
-                        return Optional.<Widest>empty();
-                    }
-                    Tenant tenant = new Tenant(
-                            row.getString(1),
-                            row.getString(2),
-                            pgUser,
-                            false,
-                            row.getTimestamp(3).toInstant());
-                    Limits limits = new Limits(
-                            Optional.ofNullable(row.getObject(4, Long.class)),
-                            Optional.ofNullable(row.getObject(5, Long.class)));
-                    return Optional.of(new Widest(tenant, limits, AllowedAddressRows.ranges(row, 6)));
-                }
-            }
-        });
+        Queries.Reader<Widest> widest = row -> new Widest(
+                Tenants.tenant(row),
+                new Limits(
+                        Optional.ofNullable(row.getObject(6, Long.class)),
+                        Optional.ofNullable(row.getObject(7, Long.class))),
+                AllowedAddressRows.ranges(row, 8));
+        return sql.first(WIDEST, widest, pgUser, pgUser);
     }
 
     /** An empty value leaves that attribute as it is. */
     public CompletionStage<Done> change(
             String databaseId, Optional<Boolean> template, Optional<Boolean> allowsConnections) {
-        return sql.<Done>transaction(connection -> {
-                    insert(connection, databaseId, new Attributes(Optional.empty(), false, true));
-                    try (PreparedStatement update = connection.prepareStatement("""
-                            UPDATE catalog.sql_database
-                            SET is_template = coalesce(?, is_template), allows_connections = coalesce(?, allows_connections)
-                            WHERE database_id = ?""")) {
-                        update.setObject(1, template.orElse(null), Types.BOOLEAN);
-                        update.setObject(2, allowsConnections.orElse(null), Types.BOOLEAN);
-                        update.setString(3, databaseId);
-                        update.executeUpdate();
-                        return Done.getInstance();
-                    }
-                })
-                .whenComplete((done, failure) -> logins.written(failure));
+        return logins.change(connection -> {
+            insert(connection, databaseId, new Attributes(Optional.empty(), false, true));
+            update(connection, """
+                    UPDATE catalog.sql_database
+                    SET is_template = coalesce(?, is_template), allows_connections = coalesce(?, allows_connections)
+                    WHERE database_id = ?""", template, allowsConnections, databaseId);
+        });
     }
 
     static void insert(Connection connection, String databaseId, Attributes attributes) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO catalog.sql_database"
-                + " SELECT id, ?, ?, ? FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING")) {
-            insert.setString(1, attributes.createdBy().orElse(null));
-            insert.setBoolean(2, attributes.template());
-            insert.setBoolean(3, attributes.allowsConnections());
-            insert.setString(4, databaseId);
-            insert.executeUpdate();
-        }
+        String insert =
+                "INSERT INTO catalog.sql_database SELECT id, ?, ?, ? FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING";
+        update(
+                connection,
+                insert,
+                attributes.createdBy(),
+                attributes.template(),
+                attributes.allowsConnections(),
+                databaseId);
     }
 }

@@ -5,6 +5,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -12,12 +14,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
 
 /** Runs transactions on threads of its own, as many as there are connections; what waits for them is bounded. */
 final class Sql implements AutoCloseable {
-
-    /** PostgreSQL's unique_violation. */
-    private static final String UNIQUE_VIOLATION = "23505";
 
     /** A new index reads all databases, which can take longer than a request may. */
     private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
@@ -25,6 +26,12 @@ final class Sql implements AutoCloseable {
     @FunctionalInterface
     interface Work<T> {
         T run(Connection connection) throws SQLException;
+    }
+
+    /** A transaction without a result. */
+    @FunctionalInterface
+    interface Change {
+        void run(Connection connection) throws SQLException;
     }
 
     private final HikariDataSource connections;
@@ -85,6 +92,38 @@ final class Sql implements AutoCloseable {
         return result;
     }
 
+    CompletionStage<Done> change(Change change) {
+        return transaction(connection -> {
+            change.run(connection);
+            return Done.getInstance();
+        });
+    }
+
+    /** Runs {@link Queries#update} as a transaction of its own. The next methods do so for their namesakes. */
+    CompletionStage<Done> update(String text, @Nullable Object... values) {
+        return change(connection -> Queries.update(connection, text, values));
+    }
+
+    <T> CompletionStage<List<T>> query(String text, Queries.Reader<T> reader, @Nullable Object... values) {
+        return transaction(connection -> Queries.query(connection, text, reader, values));
+    }
+
+    <T> CompletionStage<Optional<T>> first(String text, Queries.Reader<T> reader, @Nullable Object... values) {
+        return transaction(connection -> Queries.first(connection, text, reader, values));
+    }
+
+    <T> CompletionStage<T> one(String text, Queries.Reader<T> reader, @Nullable Object... values) {
+        return transaction(connection -> Queries.one(connection, text, reader, values));
+    }
+
+    /** Returns the rows of a query from {@code offset} on, and counts all. The query must end with its order. */
+    <T> CompletionStage<Page<T>> page(
+            String text, String count, Queries.Reader<T> reader, int limit, long offset, @Nullable Object... values) {
+        return transaction(connection -> new Page<>(
+                Queries.query(connection, text + " LIMIT " + limit + " OFFSET " + offset, reader, values),
+                Queries.one(connection, count, Queries.NUMBER, values)));
+    }
+
     private <T> void complete(CompletableFuture<T> result, Work<T> work) {
         try {
             // After the server was lost, each pooled connection may be handed out once more and found dead.
@@ -115,10 +154,6 @@ final class Sql implements AutoCloseable {
             connection.commit();
             result.complete(value);
         }
-    }
-
-    static boolean isDuplicate(SQLException e) {
-        return UNIQUE_VIOLATION.equals(e.getSQLState());
     }
 
     @Override

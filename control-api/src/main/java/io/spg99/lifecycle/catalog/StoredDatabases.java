@@ -1,14 +1,14 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.query;
+
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.storage.wal.TimelineId;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,15 +58,11 @@ public final class StoredDatabases {
     private CompletionStage<Set<TimelineId>> addInUse(Set<TimelineId> used, String afterId, int recovery) {
         return sql.<String>transaction(connection -> {
                     String lastId = afterId;
-                    try (PreparedStatement select = connection.prepareStatement(DATABASES)) {
-                        select.setString(1, afterId);
-                        try (ResultSet rows = select.executeQuery()) {
-                            while (rows.next()) {
-                                lastId = rows.getString(1);
-                                used.addAll(require(connection, lastId, rows.getString(2))
-                                        .inUse(recovery));
-                            }
-                        }
+                    for (Map.Entry<String, String> database : query(
+                            connection, DATABASES, row -> Map.entry(row.getString(1), row.getString(2)), afterId)) {
+                        lastId = database.getKey();
+                        used.addAll(
+                                require(connection, lastId, database.getValue()).inUse(recovery));
                     }
                     return lastId;
                 })
@@ -97,22 +93,16 @@ public final class StoredDatabases {
     /** Returns a database's newest snapshot and its later events. It blocks and fails as {@link #read} does. */
     public static List<Object> entries(Connection connection, Serialization serialization, String databaseId)
             throws SQLException {
-        List<Object> entries = new ArrayList<>();
-        try (PreparedStatement journal = connection.prepareStatement(ENTRIES)) {
-            journal.setString(1, StoredDatabase.persistenceId(databaseId));
-            journal.setString(2, StoredDatabase.persistenceId(databaseId));
-            try (ResultSet rows = journal.executeQuery()) {
-                while (rows.next()) {
-                    Try<Object> entry = serialization.deserialize(rows.getBytes(4), rows.getInt(2), rows.getString(3));
-                    if (entry.isFailure()) {
-                        throw new IllegalStateException(
-                                "the events of a database cannot be read",
-                                entry.failed().get());
-                    }
-                    entries.add(entry.get());
-                }
+        Queries.Reader<Object> deserialize = row -> {
+            Try<Object> entry = serialization.deserialize(row.getBytes(4), row.getInt(2), row.getString(3));
+            if (entry.isFailure()) {
+                throw new IllegalStateException(
+                        "the events of a database cannot be read",
+                        entry.failed().get());
             }
-        }
-        return entries;
+            return entry.get();
+        };
+        String persistenceId = StoredDatabase.persistenceId(databaseId);
+        return query(connection, ENTRIES, deserialize, persistenceId, persistenceId);
     }
 }

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.catalog;
 
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -47,28 +46,16 @@ public final class TableRestoreRows {
         LongOperation.State outcome = restore.state().equals(TableRestore.RUNNING)
                 ? LongOperation.State.RUNNING
                 : restore.result().isPresent() ? LongOperation.State.SUCCEEDED : LongOperation.State.FAILED;
-        return sql.transaction(connection -> {
-            Queries.update(connection, WRITE, Json.MAPPER.valueToTree(restore).toString(), outcome.word(), databaseId);
-            return Done.getInstance();
-        });
+        return sql.update(WRITE, Json.write(restore), outcome.word(), databaseId);
     }
 
     /** @param silence a running restore counts as interrupted if it was not written for this long */
     public CompletionStage<Optional<TableRestore>> find(String databaseId, String id, Duration silence) {
-        return sql.transaction(connection -> {
-            try (PreparedStatement select = connection.prepareStatement(READ)) {
-                select.setLong(1, silence.toSeconds());
-                select.setString(2, id);
-                select.setString(3, databaseId);
-                try (ResultSet rows = select.executeQuery()) {
-                    return rows.next() ? Optional.of(read(rows)) : Optional.<TableRestore>empty();
-                }
-            }
-        });
+        return sql.first(READ, TableRestoreRows::read, silence.toSeconds(), id, databaseId);
     }
 
     private static TableRestore read(ResultSet row) throws SQLException {
-        TableRestore stored = DatabaseRows.read(row.getString(1), TableRestore.class);
+        TableRestore stored = Json.read(row.getString(1), TableRestore.class);
         return stored.state().equals(TableRestore.RUNNING) && row.getBoolean(2)
                 ? stored.ended(TableRestore.INTERRUPTED, SILENT)
                 : stored;

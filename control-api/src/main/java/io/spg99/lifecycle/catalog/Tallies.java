@@ -1,12 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
-import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.NUMBER;
+import static io.spg99.lifecycle.catalog.Queries.map;
+import static io.spg99.lifecycle.catalog.Queries.one;
 
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Reads the numbers that the triggers of {@code tallies.sql} keep, so that nothing has to count all databases. */
@@ -25,27 +26,18 @@ final class Tallies {
     }
 
     static long amount(Connection connection, String key) throws SQLException {
-        return query(connection, "SELECT " + AMOUNT, row -> row.getLong(1), key).getFirst();
+        return one(connection, "SELECT " + AMOUNT, NUMBER, key);
     }
 
-    /** Returns the number of databases on each PostgreSQL build that has any. */
-    static SortedMap<String, Long> byBuild(Connection connection) throws SQLException {
-        return by(connection, "build");
-    }
-
-    /** Returns the number of databases in each Safekeeper group that has any, including the hidden ones. */
-    static SortedMap<String, Long> byGroup(Connection connection) throws SQLException {
-        return by(connection, "group");
-    }
-
-    private static SortedMap<String, Long> by(Connection connection, String kind) throws SQLException {
-        SortedMap<String, Long> amounts = new TreeMap<>();
-        query(
-                        connection,
-                        "SELECT key, sum(amount) FROM catalog.tally WHERE key LIKE '" + kind
-                                + ":%' GROUP BY key HAVING sum(amount) > 0",
-                        row -> Map.entry(row.getString(1).substring(kind.length() + 1), row.getLong(2)))
-                .forEach(entry -> amounts.put(entry.getKey(), entry.getValue()));
-        return amounts;
+    /**
+     * Returns the number of databases on each PostgreSQL build, or in each Safekeeper group, that has any.
+     *
+     * @param kind {@code build}, or {@code group}, whose numbers include the hidden databases
+     */
+    static Map<String, Long> by(Connection connection, String kind) throws SQLException {
+        String select =
+                "SELECT substr(key, %d), sum(amount) FROM catalog.tally WHERE key LIKE '%s:%%' GROUP BY key HAVING sum(amount) > 0"
+                        .formatted(kind.length() + 2, kind);
+        return new TreeMap<>(map(connection, select, row -> row.getLong(2)));
     }
 }

@@ -1,11 +1,13 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.scan;
+
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.storage.postgres.LogNames;
-import java.sql.PreparedStatement;
+import io.spg99.storage.thread.Delay;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -17,9 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
@@ -78,7 +78,7 @@ final class TenantLogins {
     /** Clients wait during a restore, so it does not wait out a cache time that an operator has made longer. */
     private static final Duration LONGEST_EXPIRY_WAIT = Duration.ofSeconds(1);
 
-    private static final Executor ASK_AGAIN = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+    private static final Delay ASK_AGAIN = Delay.ofMillis(100);
 
     /** When a question was asked whose answer holds for nobody who comes later. */
     private static final Instant VOID = Instant.MIN;
@@ -135,8 +135,10 @@ final class TenantLogins {
     }
 
     private Kept ask(Login login, Instant now, Optional<Known> known) {
-        CompletableFuture<Optional<Tenant>> answer =
-                load(login, now.plus(UNKNOWN_WAITS)).toCompletableFuture();
+        Instant end = now.plus(UNKNOWN_WAITS);
+        CompletableFuture<Optional<Tenant>> answer = ASK_AGAIN
+                .retry(() -> load(login), failure -> clock.instant().isBefore(end))
+                .toCompletableFuture();
         Kept question = new Kept(answer, now, known);
         kept.remove(login);
         kept.put(login, question);
@@ -168,6 +170,16 @@ final class TenantLogins {
         }
     }
 
+    /** Runs a transaction that can change the answer to a login. */
+    <T> CompletionStage<T> transaction(Sql.Work<T> work) {
+        return sql.transaction(work).whenComplete((done, failure) -> written(failure));
+    }
+
+    /** The same for a transaction without a result. */
+    CompletionStage<Done> change(Sql.Change change) {
+        return sql.change(change).whenComplete((done, failure) -> written(failure));
+    }
+
     /**
      * After each local write: who asks from now on sees it.
      *
@@ -189,34 +201,16 @@ final class TenantLogins {
         return new CompletableFuture<Done>().completeOnTimeout(Done.getInstance(), wait, TimeUnit.MILLISECONDS);
     }
 
-    /** Asks again and again until {@code end}. */
-    private CompletionStage<Optional<Tenant>> load(Login login, Instant end) {
-        return load(login)
-                .exceptionallyCompose(failure -> clock.instant().isBefore(end)
-                        ? CompletableFuture.supplyAsync(() -> load(login, end), ASK_AGAIN)
-                                .thenCompose(Function.identity())
-                        : CompletableFuture.failedStage(failure));
-    }
-
     /** One question for both kinds: how long it takes does not tell which users there are. */
     private CompletionStage<Optional<Tenant>> load(Login login) {
         String user = login.user();
+        String database = login.database();
         int dot = user.lastIndexOf('.');
-        return sql.transaction(connection -> {
-            try (PreparedStatement select =
-                    connection.prepareStatement(login.database().isEmpty() ? WITH_ALL : WITH_ONE)) {
-                select.setString(1, login.database());
-                select.setString(2, login.database());
-                select.setString(3, user);
-                select.setString(4, user.substring(0, Math.max(0, dot)));
-                select.setString(5, user.substring(dot + 1));
-                select.setString(6, login.database());
-                select.setString(7, user);
-                try (ResultSet rows = select.executeQuery()) {
-                    return tenant(rows, login);
-                }
-            }
-        });
+        Object[] values = {
+            database, database, user, user.substring(0, Math.max(0, dot)), user.substring(dot + 1), database, user
+        };
+        String text = database.isEmpty() ? WITH_ALL : WITH_ONE;
+        return sql.transaction(connection -> scan(connection, 0, text, rows -> tenant(rows, login), values));
     }
 
     private static Optional<Tenant> tenant(ResultSet rows, Login login) throws SQLException {

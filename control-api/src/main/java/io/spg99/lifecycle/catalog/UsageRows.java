@@ -1,9 +1,15 @@
 package io.spg99.lifecycle.catalog;
 
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+import static io.spg99.lifecycle.catalog.Queries.batch;
+import static io.spg99.lifecycle.catalog.Queries.one;
+import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.update;
+import static io.spg99.lifecycle.catalog.Queries.updateUnique;
+
 import io.spg99.lifecycle.metrics.MeterStore;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
@@ -12,7 +18,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -61,7 +66,7 @@ public final class UsageRows {
             SELECT now.id, ?, now.bytes, now.history
             FROM (SELECT id, coalesce((view ->> 'storage_bytes')::bigint, 0) AS bytes,
                          coalesce((view ->> 'history_bytes')::bigint, 0) AS history
-                  FROM catalog.database WHERE name IS NOT NULL AND id = ANY (?::text[])) now
+                  FROM catalog.listed_database WHERE id = ANY (?::text[])) now
             LEFT JOIN LATERAL (SELECT u.stored_bytes, u.history_bytes FROM catalog.usage u
                 WHERE u.database_id = now.id AND u.stored_bytes IS NOT NULL ORDER BY u.hour DESC LIMIT 1) noted ON true
             WHERE (now.bytes, now.history) <> (coalesce(noted.stored_bytes, 0), coalesce(noted.history_bytes, 0))
@@ -80,80 +85,56 @@ public final class UsageRows {
 
     /** A database is about to be created. */
     static void begin(Connection connection, DatabaseSpec spec, Instant now) throws SQLException {
-        try (PreparedStatement insert = connection.prepareStatement(
-                "INSERT INTO catalog.metered (id, tenant_id, tenant, name, created_at) VALUES (?, ?, ?, ?, ?)")) {
-            insert.setString(1, spec.databaseId());
-            insert.setString(2, spec.tenantId());
-            insert.setString(3, spec.tenant());
-            insert.setString(4, spec.name());
-            insert.setTimestamp(5, Timestamp.from(now));
-            insert.executeUpdate();
-        }
+        String insert = "INSERT INTO catalog.metered (id, tenant_id, tenant, name, created_at) VALUES (?, ?, ?, ?, ?)";
+        updateUnique(
+                connection,
+                () -> DatabaseRows.nameTaken(spec.name()),
+                insert,
+                spec.databaseId(),
+                spec.tenantId(),
+                spec.tenant(),
+                spec.name(),
+                now);
     }
 
     /** Reports show all usage of a database under its latest name. */
     static void rename(Connection connection, String databaseId, String name) throws SQLException {
-        try (PreparedStatement update =
-                connection.prepareStatement("UPDATE catalog.metered SET name = ? WHERE id = ?")) {
-            update.setString(1, name);
-            update.setString(2, databaseId);
-            update.executeUpdate();
-        }
+        update(connection, "UPDATE catalog.metered SET name = ? WHERE id = ?", name, databaseId);
     }
 
     /** A database is gone: it stores nothing any more. */
     static void end(Connection connection, String databaseId, Instant now) throws SQLException {
-        try (PreparedStatement update =
-                        connection.prepareStatement("UPDATE catalog.metered SET deleted_at = ? WHERE id = ?");
-                PreparedStatement stored = connection.prepareStatement("INSERT INTO catalog.usage"
-                        + " (database_id, hour, stored_bytes) VALUES (?, ?, 0)"
-                        + " ON CONFLICT (database_id, hour) DO UPDATE SET stored_bytes = 0")) {
-            update.setTimestamp(1, Timestamp.from(now));
-            update.setString(2, databaseId);
-            update.executeUpdate();
-            stored.setString(1, databaseId);
-            stored.setTimestamp(2, Timestamp.from(now.truncatedTo(ChronoUnit.HOURS)));
-            stored.executeUpdate();
-        }
+        update(connection, "UPDATE catalog.metered SET deleted_at = ? WHERE id = ?", now, databaseId);
+        update(connection, """
+                INSERT INTO catalog.usage (database_id, hour, stored_bytes) VALUES (?, ?, 0)
+                ON CONFLICT (database_id, hour) DO UPDATE SET stored_bytes = 0""", databaseId, now.truncatedTo(ChronoUnit.HOURS));
     }
 
     /** An undeleted database counts again, with the names that it has now. */
     static void resume(Connection connection, DatabaseSpec spec) throws SQLException {
-        Queries.update(
-                connection,
-                "UPDATE catalog.metered SET deleted_at = NULL, name = ?, tenant = ? WHERE id = ?",
-                spec.name(),
-                spec.tenant(),
-                spec.databaseId());
+        String resume = "UPDATE catalog.metered SET deleted_at = NULL, name = ?, tenant = ? WHERE id = ?";
+        update(connection, resume, spec.name(), spec.tenant(), spec.databaseId());
     }
 
     /** In one order on all nodes, so that none waits for another that waits for it. */
     static void add(Connection connection, List<MeterStore.Used> used) throws SQLException {
-        try (PreparedStatement add = connection.prepareStatement("INSERT INTO catalog.usage AS old"
-                + " (database_id, hour, cu_seconds, sent_bytes) VALUES (?, ?, ?, ?)"
-                + " ON CONFLICT (database_id, hour) DO UPDATE SET cu_seconds = old.cu_seconds + excluded.cu_seconds,"
-                + " sent_bytes = old.sent_bytes + excluded.sent_bytes")) {
-            for (MeterStore.Used one : used.stream()
-                    .sorted(Comparator.comparing(MeterStore.Used::databaseId).thenComparing(MeterStore.Used::hour))
-                    .toList()) {
-                add.setString(1, one.databaseId());
-                add.setTimestamp(2, Timestamp.from(one.hour()));
-                add.setDouble(3, one.cuSeconds());
-                add.setLong(4, one.sentBytes());
-                add.addBatch();
-            }
-            add.executeBatch();
-        }
+        String add = """
+                INSERT INTO catalog.usage AS old (database_id, hour, cu_seconds, sent_bytes) VALUES (?, ?, ?, ?)
+                ON CONFLICT (database_id, hour) DO UPDATE SET cu_seconds = old.cu_seconds + excluded.cu_seconds,
+                    sent_bytes = old.sent_bytes + excluded.sent_bytes""";
+        List<MeterStore.Used> ordered = used.stream()
+                .sorted(Comparator.comparing(MeterStore.Used::databaseId).thenComparing(MeterStore.Used::hour))
+                .toList();
+        batch(connection, add, ordered, one -> List.of(one.databaseId(), one.hour(), one.cuSeconds(), one.sentBytes()));
     }
 
     /** It reads the views in a second statement, which sees every change whose mark the first has taken. */
     static void noteStored(Connection connection, Instant now) throws SQLException {
-        List<String> resized = Queries.query(
-                connection,
-                "DELETE FROM catalog.resized WHERE id IN (SELECT id FROM catalog.resized FOR UPDATE SKIP LOCKED) RETURNING id",
-                row -> row.getString(1));
+        List<String> resized = query(connection, """
+                DELETE FROM catalog.resized WHERE id IN (SELECT id FROM catalog.resized FOR UPDATE SKIP LOCKED)
+                RETURNING id""", TEXT);
         if (!resized.isEmpty()) {
-            Queries.update(connection, NOTE_STORED, now.truncatedTo(ChronoUnit.HOURS), resized.toArray(String[]::new));
+            update(connection, NOTE_STORED, now.truncatedTo(ChronoUnit.HOURS), resized);
         }
     }
 
@@ -168,21 +149,12 @@ public final class UsageRows {
 
     /** Looks whether what the plan allows is used up. */
     CompletionStage<Done> look() {
-        return sql.transaction(connection -> {
+        String sum = "SELECT " + CU_HOURS + ", " + SENT + " FROM catalog.usage u WHERE u.hour >= ?";
+        return sql.change(connection -> {
             Plan plan = Plan.read(connection);
-            if (plan.limits().isEmpty()) {
-                exhausted = Optional.empty();
-                return Done.getInstance();
-            }
-            try (PreparedStatement sum = connection.prepareStatement(
-                    "SELECT " + CU_HOURS + ", " + SENT + " FROM catalog.usage u WHERE u.hour >= ?")) {
-                sum.setTimestamp(1, Timestamp.from(month()));
-                try (ResultSet row = sum.executeQuery()) {
-                    row.next();
-                    exhausted = plan.exhausted(row.getDouble(1), row.getLong(2));
-                }
-            }
-            return Done.getInstance();
+            exhausted = plan.limits().isEmpty()
+                    ? Optional.empty()
+                    : one(connection, sum, row -> plan.exhausted(row.getDouble(1), row.getLong(2)), month());
         });
     }
 
@@ -193,15 +165,7 @@ public final class UsageRows {
 
     /** Holds here at once, on other nodes within a minute. */
     public CompletionStage<Done> choose(Plan plan) {
-        return sql.<Done>transaction(connection -> {
-                    try (PreparedStatement update =
-                            connection.prepareStatement("UPDATE catalog.account SET plan = ? WHERE id = ?")) {
-                        update.setString(1, plan.word());
-                        update.setString(2, Account.ONLY);
-                        update.executeUpdate();
-                        return Done.getInstance();
-                    }
-                })
+        return sql.update("UPDATE catalog.account SET plan = ? WHERE id = ?", plan.word(), Account.ONLY)
                 .thenCompose(done -> look());
     }
 
@@ -257,54 +221,28 @@ public final class UsageRows {
      * @param from     whole hours, as {@code to} is
      */
     public CompletionStage<Usage> read(Optional<String> tenantId, Instant from, Instant to) {
-        return sql.transaction(connection ->
-                new Usage(databases(connection, tenantId, from, to), times(connection, tenantId, from, to)));
+        String unit = Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour";
+        Object[] ofDatabases = {from, to, to, to, from, to, from, from, tenantId, tenantId};
+        return sql.transaction(connection -> new Usage(
+                query(connection, BY_DATABASE, UsageRows::ofDatabase, ofDatabases),
+                query(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId, tenantId)));
     }
 
-    private static List<OfDatabase> databases(
-            Connection connection, Optional<String> tenantId, Instant from, Instant to) throws SQLException {
-        List<OfDatabase> databases = new ArrayList<>();
-        try (PreparedStatement select = connection.prepareStatement(BY_DATABASE)) {
-            int next = 1;
-            for (Instant time : List.of(from, to, to, to, from, to, from, from)) {
-                select.setTimestamp(next++, Timestamp.from(time));
-            }
-            select.setString(next++, tenantId.orElse(null));
-            select.setString(next, tenantId.orElse(null));
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    databases.add(new OfDatabase(
-                            rows.getString(1),
-                            rows.getString(2),
-                            rows.getString(3),
-                            Optional.ofNullable(rows.getTimestamp(4)).map(Timestamp::toInstant),
-                            rows.getDouble(5),
-                            rows.getLong(6),
-                            rows.getLong(7),
-                            rows.getDouble(8),
-                            rows.getLong(9),
-                            rows.getDouble(10)));
-                }
-            }
-        }
-        return databases;
+    private static OfDatabase ofDatabase(ResultSet row) throws SQLException {
+        return new OfDatabase(
+                row.getString(1),
+                row.getString(2),
+                row.getString(3),
+                Optional.ofNullable(row.getTimestamp(4)).map(Timestamp::toInstant),
+                row.getDouble(5),
+                row.getLong(6),
+                row.getLong(7),
+                row.getDouble(8),
+                row.getLong(9),
+                row.getDouble(10));
     }
 
-    private static List<OfTime> times(Connection connection, Optional<String> tenantId, Instant from, Instant to)
-            throws SQLException {
-        List<OfTime> times = new ArrayList<>();
-        try (PreparedStatement select = connection.prepareStatement(BY_TIME)) {
-            select.setString(1, Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour");
-            select.setTimestamp(2, Timestamp.from(from));
-            select.setTimestamp(3, Timestamp.from(to));
-            select.setString(4, tenantId.orElse(null));
-            select.setString(5, tenantId.orElse(null));
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    times.add(new OfTime(rows.getTimestamp(1).toInstant(), rows.getDouble(2), rows.getLong(3)));
-                }
-            }
-        }
-        return times;
+    private static OfTime ofTime(ResultSet row) throws SQLException {
+        return new OfTime(row.getTimestamp(1).toInstant(), row.getDouble(2), row.getLong(3));
     }
 }

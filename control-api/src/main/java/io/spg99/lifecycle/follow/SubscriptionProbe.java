@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.follow;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.netty.util.NetUtil;
 import io.spg99.gateway.login.ApiMark;
@@ -80,16 +79,11 @@ public final class SubscriptionProbe {
         if (!(outcome instanceof SqlOutcome.Answered answer)) {
             return Reading.Other.UNKNOWN;
         }
-        try {
-            JsonNode row = Json.MAPPER
-                    .readTree(answer.json().utf8String())
-                    .path("rows")
-                    .path(0);
-            return row.isMissingNode()
-                    ? Reading.Other.DISABLED
-                    : new Reading.Enabled(row.path(0).asLong(), row.path(1).asLong());
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("an answer of SQL over HTTP is no JSON", e);
-        }
+        JsonNode row = Json.read(answer.json().utf8String(), JsonNode.class)
+                .path("rows")
+                .path(0);
+        return row.isMissingNode()
+                ? Reading.Other.DISABLED
+                : new Reading.Enabled(row.path(0).asLong(), row.path(1).asLong());
     }
 }

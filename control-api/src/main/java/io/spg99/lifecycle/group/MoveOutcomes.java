@@ -4,17 +4,18 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Done;
 
 /** Waits for the end of a move. A slow move is answered while it runs, and only its record then has the outcome. */
 final class MoveOutcomes {
 
-    private static final Executor LOOK_AGAIN = CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS);
+    private static final Delay LOOK_AGAIN = Delay.of(Duration.ofSeconds(1));
     private static final Duration LIMIT = Duration.ofMinutes(30);
 
     private final Catalog catalog;
@@ -29,35 +30,27 @@ final class MoveOutcomes {
                 || accepted.operation().isEmpty()) {
             return CompletableFuture.completedStage(reply);
         }
-        CompletableFuture<DatabaseReply> outcome = new CompletableFuture<>();
-        outcome.completeOnTimeout(
-                new DatabaseReply.Unavailable("its move is still running"), LIMIT.toMinutes(), TimeUnit.MINUTES);
-        catalog.databases()
+        String id = accepted.operation().get().id();
+        // The actor stores the record too, so a failure of this write does not matter.
+        return catalog.databases()
                 .project(accepted)
-                .whenComplete(
-                        (done, failure) -> watch(accepted.operation().get().id(), reply, outcome));
-        return outcome;
+                .exceptionally(failure -> Done.getInstance())
+                .thenCompose(done -> LOOK_AGAIN.poll(() -> find(id), move -> state(move) != State.RUNNING, LIMIT))
+                .thenApply(move -> switch (state(move)) {
+                    case RUNNING -> new DatabaseReply.Unavailable("its move is still running");
+                    case FAILED ->
+                        new DatabaseReply.Conflict(
+                                move.flatMap(LongOperation::error).orElse("the move has failed"));
+                    // Only the deletion of the database cancels a move, and that empties the group too.
+                    case SUCCEEDED, CANCELLED -> reply;
+                });
     }
 
-    private void watch(String operationId, DatabaseReply accepted, CompletableFuture<DatabaseReply> outcome) {
-        catalog.operations().find(operationId).whenComplete((row, failure) -> {
-            if (row == null) {
-                outcome.completeExceptionally(failure);
-                return;
-            }
-            Optional<LongOperation> move = row.map(OperationRows.Row::operation);
-            switch (move.map(LongOperation::state).orElse(LongOperation.State.CANCELLED)) {
-                case RUNNING -> {
-                    if (!outcome.isDone()) {
-                        LOOK_AGAIN.execute(() -> watch(operationId, accepted, outcome));
-                    }
-                }
-                case FAILED ->
-                    outcome.complete(new DatabaseReply.Conflict(
-                            move.flatMap(LongOperation::error).orElse("the move has failed")));
-                // Only the deletion of the database cancels a move, and that empties the group too.
-                case SUCCEEDED, CANCELLED -> outcome.complete(accepted);
-            }
-        });
+    private CompletionStage<Optional<LongOperation>> find(String id) {
+        return catalog.operations().find(id).thenApply(row -> row.map(OperationRows.Row::operation));
+    }
+
+    private static State state(Optional<LongOperation> move) {
+        return move.map(LongOperation::state).orElse(State.CANCELLED);
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.group;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.GroupRows;
 import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -81,7 +82,7 @@ public final class Placement {
         if (group.isFirst()) {
             return CompletableFuture.completedStage(group);
         }
-        return UpgradeGate.require("a second Safekeeper group", watch::olderMembers, () -> rows.use(group))
+        return UpgradeGate.require(Feature.SECOND_GROUP.name(), watch::olderMembers, () -> rows.use(group))
                 .thenApply(done -> group);
     }
 }

@@ -1,18 +1,14 @@
 package io.spg99.lifecycle.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Operation;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists past events, newest first. {@link EventRoutes} streams the same events. */
 final class ActivityRoutes {
@@ -45,12 +41,8 @@ final class ActivityRoutes {
                                 database.map(List::getFirst),
                                 database.map(List::getLast)),
                         limit)
-                .thenApply(rows -> {
-                    Map<String, Object> json = new LinkedHashMap<>();
-                    json.put("items", rows.stream().map(ActivityRoutes::item).toList());
-                    json.put("limit", limit);
-                    return Responses.json(StatusCodes.OK, json);
-                });
+                .thenApply(rows ->
+                        Responses.items(rows.stream().map(ActivityRoutes::item).toList(), limit));
     }
 
     /** Returns the names of the tenant and the database in the query parameter {@code database}. */
@@ -64,11 +56,6 @@ final class ActivityRoutes {
     }
 
     private static ObjectNode item(EventRows.Row row) {
-        try {
-            ObjectNode item = Json.MAPPER.createObjectNode().put("id", row.id());
-            return item.setAll((ObjectNode) Json.MAPPER.readTree(row.json()));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("catalog holds an event that is no JSON: id=" + row.id(), e);
-        }
+        return Json.MAPPER.createObjectNode().put("id", row.id()).setAll(Json.read(row.json(), ObjectNode.class));
     }
 }

@@ -3,11 +3,13 @@ package io.spg99.lifecycle.http;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.metrics.Meter;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
@@ -154,5 +156,10 @@ public record ApiServices(
                 nodes,
                 Meter.NONE,
                 Optional.empty());
+    }
+
+    /** Runs {@link Feature#require} with this platform's catalog and members. */
+    CompletionStage<Void> require(Feature feature) {
+        return feature.require(catalog, nodes::membersWithout);
     }
 }

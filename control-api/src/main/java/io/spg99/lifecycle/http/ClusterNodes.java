@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.lifecycle.catalog.Format;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +32,11 @@ public interface ClusterNodes {
     /** The same for format 7. */
     default List<String> membersWithoutFormat7() {
         return olderMembers();
+    }
+
+    /** The same for any format. */
+    default List<String> membersWithout(Format format) {
+        return format.compareTo(Format.V5) <= 0 ? olderMembers() : membersWithoutFormat7();
     }
 
     /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */

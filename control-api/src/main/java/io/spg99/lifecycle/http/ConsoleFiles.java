@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.storage.file.Digests;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,8 +8,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -132,12 +131,7 @@ final class ConsoleFiles {
     }
 
     private static String hash(byte[] bytes) {
-        try {
-            return Base64.getEncoder()
-                    .encodeToString(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java lacks SHA-256", e);
-        }
+        return Base64.getEncoder().encodeToString(Digests.sha256().digest(bytes));
     }
 
     private static byte[] gzip(byte[] bytes) {

@@ -96,10 +96,7 @@ final class ConsoleRoutes {
                         .thenCompose(id -> id.isPresent()
                                 ? catalog.apiKeys().findValid(id.get())
                                 : CompletableFuture.completedStage(Optional.<ApiKey>empty()))
-                : catalog.apiKeys()
-                        .find(request.body()
-                                .secret("key")
-                                .orElseThrow(() -> ApiError.badField("key", "field \"key\" is missing")));
+                : catalog.apiKeys().find(request.body().secret("key").orElseThrow(() -> JsonBody.missing("key")));
         return found.thenCompose(
                         valid -> AuditedRequest.identify(request.http(), valid.orElseThrow(ApiError::unauthorized)))
                 .thenApply(key -> {

@@ -2,13 +2,13 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.EventRows.Row;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -106,8 +106,7 @@ final class EventFeed {
             }
             List<Row> found = failure == null ? rows : List.of();
             if (took(found)) {
-                CompletableFuture.delayedExecutor(found.size() == AT_ONCE ? 0 : POLL.toMillis(), TimeUnit.MILLISECONDS)
-                        .execute(this::poll);
+                Delay.of(found.size() == AT_ONCE ? Duration.ZERO : POLL).run(this::poll);
             }
         });
     }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.japi.Pair;
@@ -80,16 +81,11 @@ final class EventRoutes {
 
     private static ByteString bytes(List<EventRows.Row> rows, Position position) {
         ApiKey reader = position.key();
-        StringBuilder text = new StringBuilder();
-        rows.stream()
+        return ByteString.fromString(rows.stream()
                 .filter(row -> position.operations() || !row.kind().equals(Operation.KIND))
                 .filter(row -> reader.scope() != Scope.TENANT
                         || row.tenantId().filter(reader::sees).isPresent())
-                .forEach(row -> text.append("id: ")
-                        .append(row.id())
-                        .append("\ndata: ")
-                        .append(row.json())
-                        .append("\n\n"));
-        return ByteString.fromString(text.toString());
+                .map(row -> EventStreams.event(row.id(), row.json()))
+                .collect(Collectors.joining()));
     }
 }

@@ -2,13 +2,12 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -88,6 +87,10 @@ final class EventStreams {
         }
     }
 
+    static String event(long id, String json) {
+        return "id: " + id + "\ndata: " + json + "\n\n";
+    }
+
     private synchronized void remove(Reader reader) {
         readers.remove(reader);
     }
@@ -95,8 +98,7 @@ final class EventStreams {
     private synchronized void scheduleCheck() {
         checking = !readers.isEmpty();
         if (checking) {
-            CompletableFuture.delayedExecutor(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-                    .execute(() -> check(currentReaders()));
+            Delay.of(CHECK_INTERVAL).run(() -> check(currentReaders()));
         }
     }
 

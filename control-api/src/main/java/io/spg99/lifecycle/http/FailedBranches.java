@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.model.DatabaseChange;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -22,14 +21,12 @@ final class FailedBranches {
             }
             return TenantRoutes.find(catalog, request)
                     .thenCompose(tenant -> catalog.events()
-                            .lastDeletion(
+                            .failedBranch(
                                     tenant.id(),
                                     request.path("database"),
                                     !request.key().isBranchKey()))
                     .thenCompose(reason -> CompletableFuture.failedStage(
-                            reason.filter(text -> text.startsWith(DatabaseChange.BRANCH_FAILED))
-                                    .map(ApiError::notFound)
-                                    .orElse(error)));
+                            reason.map(ApiError::notFound).orElse(error)));
         });
     }
 }

@@ -125,8 +125,7 @@ final class GroupRoutes {
     }
 
     private CompletionStage<HttpResponse> move(ApiRequest request) {
-        SafekeeperGroup to =
-                named(request).orElseThrow(() -> ApiError.badField(FIELD, "field \"" + FIELD + "\" is missing"));
+        SafekeeperGroup to = named(request).orElseThrow(() -> JsonBody.missing(FIELD));
         return DatabaseRoutes.find(services.catalog(), request)
                 .thenCompose(found -> services.databases().describe(found.id()))
                 .thenCompose(reply -> reply instanceof DatabaseReply.Described described

@@ -36,9 +36,9 @@ final class ImportRoutes {
     private CompletionStage<HttpResponse> report(ApiRequest request) {
         return DatabaseRoutes.find(catalog, request).thenCompose(found -> {
             JsonBody body = request.body();
-            String id = body.label(DATABASE_ID).orElseThrow(() -> missing(DATABASE_ID));
+            String id = body.label(DATABASE_ID).orElseThrow(() -> JsonBody.missing(DATABASE_ID));
             String status = body.word(STATUS, word -> Optional.of(word).filter(STATUSES::contains), STATUSES)
-                    .orElseThrow(() -> missing(STATUS));
+                    .orElseThrow(() -> JsonBody.missing(STATUS));
             Optional<String> error = body.value(
                     ERROR,
                     text -> Optional.of(text.replaceAll("\\p{Cntrl}", " "))
@@ -55,9 +55,5 @@ final class ImportRoutes {
                             ? done.addAttribute(OperationLog.ROUTINE, true)
                             : done);
         });
-    }
-
-    private static ApiError missing(String field) {
-        return ApiError.badField(field, "field \"" + field + "\" is missing");
     }
 }

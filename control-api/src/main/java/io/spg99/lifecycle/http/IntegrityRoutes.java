@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRow;
 import io.spg99.lifecycle.catalog.IntegrityRows;
-import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.storage.history.Inspection.Mode;
@@ -74,15 +73,7 @@ final class IntegrityRoutes {
         return catalog.integrity()
                 .damaged(request.key().tenantId(), limit, offset)
                 .thenApply(page -> Responses.json(
-                        StatusCodes.OK,
-                        TenantRoutes.page(
-                                new Page<>(
-                                        page.items().stream()
-                                                .map(IntegrityRoutes::json)
-                                                .toList(),
-                                        page.total()),
-                                limit,
-                                offset)));
+                        StatusCodes.OK, TenantRoutes.page(page.map(IntegrityRoutes::json), limit, offset)));
     }
 
     private static ObjectNode json(IntegrityRow row) {

@@ -206,8 +206,12 @@ final class JsonBody {
         return object.path(field).isNull();
     }
 
+    static ApiError missing(String field) {
+        return ApiError.badField(field, "field \"" + field + "\" is missing");
+    }
+
     String name(String field) {
-        String name = text(field).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" is missing"));
+        String name = text(field).orElseThrow(() -> missing(field));
         if (!ObjectName.isValid(name)) {
             throw ApiError.badField(field, "field \"" + field + "\" is invalid: " + ObjectName.RULE);
         }

@@ -3,8 +3,8 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewApiKey;
-import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
@@ -75,7 +75,7 @@ final class KeyRoutes {
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
         JsonBody body = request.body();
-        String name = body.label("name").orElseThrow(() -> ApiError.badField("name", "field \"name\" is missing"));
+        String name = body.label("name").orElseThrow(() -> JsonBody.missing("name"));
         Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
         Optional<Instant> expiresAt = body.time("expires_at");
         if (expiresAt.filter(end -> !end.isAfter(Instant.now())).isPresent()) {
@@ -123,7 +123,7 @@ final class KeyRoutes {
         return tenant(Scope.BRANCHES, body)
                 .thenApply(Optional::orElseThrow)
                 .thenCompose(tenant -> parent(tenant, database)
-                        .thenCompose(parent -> FeatureGate.require(services, "branch keys")
+                        .thenCompose(parent -> services.require(Feature.BRANCH_KEYS)
                                 .thenCompose(
                                         open -> catalog.apiKeys().createBranchKey(name, tenant, parent, expiresAt))));
     }
@@ -183,11 +183,10 @@ final class KeyRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return catalog.apiKeys().list(request.key(), limit, offset).thenApply(page -> {
-            List<Map<String, Object>> keys =
-                    page.items().stream().map(KeyRoutes::json).toList();
-            return Responses.json(StatusCodes.OK, TenantRoutes.page(new Page<>(keys, page.total()), limit, offset));
-        });
+        return catalog.apiKeys()
+                .list(request.key(), limit, offset)
+                .thenApply(page ->
+                        Responses.json(StatusCodes.OK, TenantRoutes.page(page.map(KeyRoutes::json), limit, offset)));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {

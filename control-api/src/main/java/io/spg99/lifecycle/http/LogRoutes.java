@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.compute.log.LogLine;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.LogRows;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -11,13 +12,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
@@ -96,12 +96,8 @@ final class LogRoutes {
             ApiRequest request, DatabaseRoutes.Found database, Optional<Instant> since, long before, int limit) {
         return catalog.logs()
                 .before(database.id(), before, since, search(request), limit)
-                .thenApply(rows -> {
-                    Map<String, Object> json = new LinkedHashMap<>();
-                    json.put("items", rows.stream().map(LogRoutes::item).toList());
-                    json.put("limit", limit);
-                    return Responses.json(StatusCodes.OK, json);
-                });
+                .thenApply(rows ->
+                        Responses.items(rows.stream().map(LogRoutes::item).toList(), limit));
     }
 
     private static Map<String, Object> item(LogRows.Row row) {
@@ -132,17 +128,11 @@ final class LogRoutes {
             Position from = checked.get();
             return catalog.logs()
                     .after(from.database().id(), from.last(), AT_ONCE)
-                    .thenCompose(rows -> later(
-                            Optional.of(Pair.create(from.after(rows), events(rows, from.search()))),
-                            rows.isEmpty() ? POLL : Duration.ZERO));
+                    .thenCompose(rows -> rows.isEmpty()
+                            ? Delay.of(POLL).then(() -> CompletableFuture.completedStage(rows))
+                            : CompletableFuture.completedStage(rows))
+                    .thenApply(rows -> Optional.of(Pair.create(from.after(rows), events(rows, from.search()))));
         });
-    }
-
-    private static <T> CompletionStage<T> later(T value, Duration delay) {
-        return delay.isZero()
-                ? CompletableFuture.completedStage(value)
-                : CompletableFuture.supplyAsync(
-                        () -> value, CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS));
     }
 
     private CompletionStage<Optional<Position>> check(Position position) {
@@ -157,15 +147,10 @@ final class LogRoutes {
     }
 
     private static ByteString events(List<LogRows.Row> rows, String search) {
-        StringBuilder text = new StringBuilder();
-        rows.stream()
+        return ByteString.fromString(rows.stream()
                 .filter(row -> row.has(search))
-                .forEach(row -> text.append("id: ")
-                        .append(row.id())
-                        .append("\ndata: ")
-                        .append(Responses.write(item(row)))
-                        .append("\n\n"));
-        return ByteString.fromString(text.toString());
+                .map(row -> EventStreams.event(row.id(), Responses.write(item(row))))
+                .collect(Collectors.joining()));
     }
 
     /**

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.OperationRows;
-import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
@@ -52,11 +51,7 @@ final class OperationRoutes {
         long offset = request.offset();
         return drains.refresh()
                 .thenCompose(done -> catalog.operations().list(filter, limit, offset))
-                .thenApply(page -> new Page<>(
-                        page.items().stream()
-                                .map(operation -> json(request.key(), operation))
-                                .toList(),
-                        page.total()))
+                .thenApply(page -> page.map(operation -> json(request.key(), operation)))
                 .thenApply(page -> Responses.json(StatusCodes.OK, TenantRoutes.page(page, limit, offset)));
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.gateway.wire.SqlText;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.PreparedView;
@@ -55,7 +56,7 @@ final class PrepareField {
     /** Fails while the cluster has a node that would ignore the preparation. */
     static CompletionStage<Void> requireSupport(ApiServices services, Copy copy) {
         return copy.preparation().isPresent()
-                ? FeatureGate.require(services, "masked and schema-only branches")
+                ? services.require(Feature.PREPARED_BRANCHES)
                 : CompletableFuture.completedStage(null);
     }
 

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DatabaseRows;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -87,7 +88,7 @@ final class Renames {
     }
 
     private CompletionStage<Done> renameFrom(String from) {
-        return FeatureGate.require(services, 7, "renaming a database")
+        return services.require(Feature.RENAME)
                 .thenCompose(open -> rows.rename(id, from, to))
                 .thenCompose(decided -> tellActor(from, Instant.now().plus(LONGEST_WAIT))
                         .thenCombine(rows.knownToAllGateways(), (told, known) -> known));

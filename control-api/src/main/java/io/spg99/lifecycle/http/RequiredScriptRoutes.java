@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +43,7 @@ final class RequiredScriptRoutes {
                 throw ApiError.badField(
                         SQL, "field \"sql\" is missing: send the script, or use DELETE to require none");
             }
-            return FeatureGate.require(services, "required scripts").thenCompose(open -> store(id, script));
+            return services.require(Feature.REQUIRED_SCRIPTS).thenCompose(open -> store(id, script));
         });
     }
 

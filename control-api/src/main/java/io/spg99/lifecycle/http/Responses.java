@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.http;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.spg99.lifecycle.model.Json;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
@@ -34,6 +34,12 @@ final class Responses {
                 .withStatus(status)
                 .addHeader(RawHeader.create("Cache-Control", "no-store"))
                 .withEntity(ContentTypes.APPLICATION_JSON, json);
+    }
+
+    /** Answers with the newest entries of a list whose length is not counted. */
+    static HttpResponse items(List<?> items, int limit) {
+        record Newest(List<?> items, int limit) {}
+        return json(StatusCodes.OK, new Newest(items, limit));
     }
 
     static HttpResponse error(ApiError error) {
@@ -68,14 +74,8 @@ final class Responses {
 
     /** Serializes a value as in responses. */
     static String write(Object value) {
-        try {
-            return UNPRINTABLE
-                    .matcher(Json.MAPPER.writeValueAsString(value))
-                    .replaceAll(
-                            found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException(
-                    "answer not written as JSON: type=" + value.getClass().getSimpleName(), e);
-        }
+        return UNPRINTABLE
+                .matcher(Json.write(value))
+                .replaceAll(found -> "\\\\u%04X".formatted((int) found.group().charAt(0)));
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -68,7 +69,7 @@ final class RestorePointRoutes {
     }
 
     private CompletionStage<HttpResponse> create(DatabaseRow row, PointRequest.Create create) {
-        return FeatureGate.require(services, "restore points")
+        return services.require(Feature.RESTORE_POINTS)
                 .thenCompose(open -> ask(row, create))
                 .thenApply(points -> {
                     boolean ready = points.getFirst().state().equals(RestorePointView.READY);
@@ -106,7 +107,7 @@ final class RestorePointRoutes {
     private CompletionStage<List<RestorePointView>> askExisting(ApiRequest request, PointRequest question) {
         Catalog catalog = services.catalog();
         return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> catalog.requiresFormat5()
+                .thenCompose(row -> catalog.requires(Feature.RESTORE_POINTS.format())
                         .thenCompose(used -> used ? ask(row, question) : CompletableFuture.completedStage(List.of())));
     }
 

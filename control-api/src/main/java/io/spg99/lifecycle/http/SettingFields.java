@@ -2,6 +2,8 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -192,7 +194,8 @@ record SettingFields(ApiServices services, ApiSettings platform) {
             if (format.isPresent()
                     && !setting.defaultValue().equals(value)
                     && !unnamed.apply(setting).equals(value)) {
-                checked = checked.thenCompose(done -> FeatureGate.require(services, format.get(), setting.field()));
+                checked = checked.thenCompose(
+                        done -> services.require(new Feature(setting.field(), Format.numbered(format.get()))));
             }
         }
         return checked;

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.netty.util.NetUtil;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
@@ -161,7 +162,7 @@ final class SiblingApi implements TenantApi {
 
     @Override
     public CompletionStage<Void> requireUpgraded() {
-        return FeatureGate.require(services, 7, "the management of databases by SQL");
+        return services.require(Feature.DATABASES_BY_SQL);
     }
 
     @Override

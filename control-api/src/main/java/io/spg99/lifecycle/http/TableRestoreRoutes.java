@@ -73,10 +73,10 @@ final class TableRestoreRoutes {
         return DatabaseRoutes.find(services.catalog(), request).thenCompose(found -> {
             JsonBody body = request.body();
             TableCopy.Request copy = new TableCopy.Request(
-                    body.label(TABLE).orElseThrow(() -> missing(TABLE)),
+                    body.label(TABLE).orElseThrow(() -> JsonBody.missing(TABLE)),
                     body.label(AS),
                     body.bool(ALLOW_PUBLISHED).orElse(false));
-            Moment moment = FromField.moment(body, AT).orElseThrow(() -> missing(AT));
+            Moment moment = FromField.moment(body, AT).orElseThrow(() -> JsonBody.missing(AT));
             return sources.locate(Action.TABLE_RESTORE, found.row(), moment, AT)
                     .thenCompose(source -> start(request, found, source, copy)
                             .thenApply(begun -> Responses.json(StatusCodes.ACCEPTED, json(begun))
@@ -87,10 +87,6 @@ final class TableRestoreRoutes {
 
     private static ObjectNode json(TableRestore restore) {
         return Json.MAPPER.<ObjectNode>valueToTree(restore).put(OperationRoutes.FIELD, restore.id());
-    }
-
-    private static ApiError missing(String field) {
-        return ApiError.badField(field, "field \"" + field + "\" is missing");
     }
 
     private CompletionStage<TableRestore> start(

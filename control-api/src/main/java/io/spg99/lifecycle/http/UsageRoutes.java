@@ -162,7 +162,7 @@ final class UsageRoutes {
                         "plan",
                         Plan::parse,
                         Arrays.stream(Plan.values()).map(Plan::word).toList())
-                .orElseThrow(() -> ApiError.badField("plan", "field \"plan\" is missing"));
+                .orElseThrow(() -> JsonBody.missing("plan"));
         return catalog.usage()
                 .choose(plan)
                 .thenCompose(done -> catalog.account())

@@ -1,11 +1,10 @@
 package io.spg99.lifecycle.job;
 
+import io.spg99.lifecycle.catalog.Queries;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
@@ -72,17 +71,7 @@ public final class OwnerSession implements AutoCloseable {
     }
 
     public <T> List<T> list(String sql, Row<T> reader, Object... parameters) throws SQLException {
-        try (PreparedStatement select = connection.prepareStatement(sql)) {
-            for (int i = 0; i < parameters.length; i++) {
-                select.setObject(i + 1, parameters[i]);
-            }
-            List<T> found = new ArrayList<>();
-            ResultSet rows = select.executeQuery();
-            while (rows.next()) {
-                found.add(reader.read(rows));
-            }
-            return found;
-        }
+        return Queries.query(connection, sql, reader::read, parameters);
     }
 
     /** Returns the first column of every row. */
@@ -91,7 +80,7 @@ public final class OwnerSession implements AutoCloseable {
     }
 
     public boolean hasRows(String sql, Object... parameters) throws SQLException {
-        return !list(sql, row -> true, parameters).isEmpty();
+        return Queries.exists(connection, sql, parameters);
     }
 
     public CopyIn copyIn(String sql) throws SQLException {

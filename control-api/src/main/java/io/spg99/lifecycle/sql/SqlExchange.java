@@ -38,10 +38,6 @@ final class SqlExchange {
     private boolean awaitsReadOnlyMode;
     private Optional<BackendMessage.Key> key = Optional.empty();
 
-    SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot) {
-        this(request, settings, slot, Transfer.NONE);
-    }
-
     SqlExchange(SqlRequest request, SqlSettings settings, SqlSlots.Slot slot, Transfer transfer) {
         this.transfer = transfer;
         this.egress = request.egress();

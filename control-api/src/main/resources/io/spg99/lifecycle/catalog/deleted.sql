@@ -22,3 +22,12 @@ CREATE TABLE IF NOT EXISTS catalog.sql_drop (
 );
 
 CREATE INDEX IF NOT EXISTS sql_drop_begun ON catalog.sql_drop (begun_at);
+
+-- The databases that users see. A query that reads catalog.database itself also gets the deleted ones that are kept.
+-- Replacing the view at each start would wait for the queries of other nodes, so a changed view needs a new name.
+DO $$
+BEGIN
+    IF to_regclass('catalog.listed_database') IS NULL THEN
+        CREATE VIEW catalog.listed_database AS SELECT * FROM catalog.database WHERE name IS NOT NULL;
+    END IF;
+END $$;

@@ -20,10 +20,13 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
@@ -140,7 +143,7 @@ class CatalogTest {
                 get(rows.find(app.databaseId(), "r1", Duration.ZERO)).map(TableRestore::state));
 
         // This is the stored format.
-        TableRestore complete = DatabaseRows.read("""
+        TableRestore complete = Json.read("""
                 {"id": "r1", "state": "complete", "table": "orders", "branch": "app_table_1", "error": null, "result":
                  {"table": "public.o", "rows": 2, "left_out": [{"kind": "grant", "name": "a", "detail": "SELECT"}]}}""", TableRestore.class);
         get(rows.write(
@@ -785,6 +788,66 @@ class CatalogTest {
             catalog = open();
             assertEquals(13, Catalog.version(connection));
             assertTrue(get(catalog.requiresFormat7()));
+        }
+    }
+
+    @Test
+    void givenAMemberWithoutAFormat_thenItsFeaturesAreRefused_andTheirFirstUseLaterRecordsTheVersion() {
+        for (Format format : Format.values()) {
+            Feature feature = new Feature("this", format);
+            Throwable refusal =
+                    failure(feature.require(catalog, asked -> asked == format ? List.of("db2:7355") : List.of()));
+            assertInstanceOf(CatalogConflict.class, refusal);
+            assertTrue(String.valueOf(refusal.getMessage()).contains("db2:7355"));
+            assertFalse(get(catalog.requires(format)));
+
+            get(feature.require(catalog, asked -> List.of()));
+            assertTrue(get(catalog.requires(format)));
+        }
+    }
+
+    @Test
+    void givenACatalogWithoutTheView_whenItIsOpened_thenHiddenRowsAreLeftOut_andTheVersionStays() throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        DatabaseSpec app = spec(tenant, "app");
+        DatabaseSpec gone = spec(tenant, "gone");
+        get(catalog.databases().add(app));
+        get(catalog.databases().add(gone));
+        catalog.close();
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            Queries.update(connection, "DROP VIEW catalog.listed_database");
+            Queries.update(connection, "UPDATE catalog.database SET name = NULL WHERE name = 'gone'");
+            catalog = open();
+
+            assertEquals(9, Catalog.version(connection));
+        }
+        assertEquals(
+                Map.of(app.databaseId(), "app"),
+                get(catalog.databases().names(List.of(app.databaseId(), gone.databaseId()))));
+        assertEquals(Optional.empty(), get(catalog.databases().find(tenant.id(), gone.databaseId())));
+    }
+
+    @Test
+    void givenADeletedBranch_thenOnlyItsRecordSaysWhetherItsCreationHasFailed() {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        for (LongOperation.State outcome : List.of(LongOperation.State.FAILED, LongOperation.State.CANCELLED)) {
+            DatabaseSpec branch = spec(tenant, "preview");
+            String id = branch.databaseId();
+            Instant now = Instant.now();
+            LongOperation record = LongOperation.of(id, LongOperation.Kind.BRANCH, branch, Optional.empty(), now)
+                    .ended(outcome, Optional.of("why"), now);
+            get(catalog.databases().add(branch));
+            get(catalog.events()
+                    .add(new DatabaseChange(now, "state", id, "demo", "preview", "creating", "deleting", "why")));
+            get(catalog.databases().remove(id));
+            get(catalog.databases()
+                    .project(view(branch, "deleting"), 2, new OperationReport(List.of(record), Optional.empty())));
+
+            Optional<String> expected = Optional.of("why").filter(text -> outcome == LongOperation.State.FAILED);
+            assertEquals(expected, get(catalog.events().failedBranch(tenant.id(), "preview", true)));
+            assertEquals(expected, get(catalog.events().failedBranch(tenant.id(), id, false)));
+            assertEquals(Optional.empty(), get(catalog.events().failedBranch(tenant.id(), "preview", false)));
+            assertEquals(Optional.of("why"), get(catalog.events().lastDeletion(tenant.id(), "preview", true)));
         }
     }
 

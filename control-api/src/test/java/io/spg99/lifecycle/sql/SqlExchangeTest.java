@@ -35,7 +35,8 @@ class SqlExchangeTest {
     private final SqlSlots.Slot slot = slots.take("ada", refused -> {}).orElseThrow();
 
     private SqlExchange talk(SqlWork work) {
-        return new SqlExchange(new SqlRequest(new SqlLogin("ada", "pencil", "app", Map.of()), work), SETTINGS, slot);
+        return new SqlExchange(
+                new SqlRequest(new SqlLogin("ada", "pencil", "app", Map.of()), work), SETTINGS, slot, Transfer.NONE);
     }
 
     private static ByteString said(Consumer<ByteBuf> messages) {
@@ -122,7 +123,7 @@ class SqlExchangeTest {
     @Test
     void givenAServerThatDoesNotConfirmReadOnlyMode_whenItIsReady_thenNoStatementIsSent() throws Exception {
         SqlLogin login = ReadOnlyMode.requestIn(new SqlLogin("ada", "pencil", "app", Map.of()));
-        SqlExchange talk = new SqlExchange(new SqlRequest(login, single()), SETTINGS, slot);
+        SqlExchange talk = new SqlExchange(new SqlRequest(login, single()), SETTINGS, slot, Transfer.NONE);
         logIn(talk, 100);
 
         assertEquals("X", types(talk.hear(ready('I'))));

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -21,4 +22,23 @@ public final class Json {
             .build();
 
     private Json() {}
+
+    /** Serializes a value of one of the platform's own types, for which a failure is a bug. */
+    public static String write(Object value) {
+        try {
+            return MAPPER.writeValueAsString(value);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException(
+                    "not written as JSON: type=" + value.getClass().getSimpleName(), e);
+        }
+    }
+
+    /** Parses JSON that the platform itself has written, perhaps in another release. */
+    public static <T> T read(String json, Class<T> type) {
+        try {
+            return MAPPER.readValue(json, type);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("this version cannot read a stored value: type=" + type.getSimpleName(), e);
+        }
+    }
 }

@@ -2,10 +2,9 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.storage.file.Digests;
 import io.spg99.storage.history.Preparation;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Optional;
 
@@ -21,11 +20,6 @@ public record PreparedView(boolean schemaOnly, Optional<String> prepareSha256, O
     }
 
     public static String sha256(String script) {
-        try {
-            return HexFormat.of()
-                    .formatHex(MessageDigest.getInstance("SHA-256").digest(script.getBytes(StandardCharsets.UTF_8)));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return HexFormat.of().formatHex(Digests.sha256().digest(script.getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -221,7 +221,7 @@ public final class PlatformPki implements Identities {
     public String issue(String name, List<String> hosts, PublicKey key) throws IOException {
         Subject subject = name.equals(GATEWAY_SERVER) ? Subject.gatewayServer(hosts) : Subject.internal(name);
         try {
-            return Pem.text(Pem.CERTIFICATE, certificate(subject, key).getEncoded());
+            return Pem.text(certificate(subject, key));
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("cannot issue a certificate: name=" + name, e);
         }
@@ -269,12 +269,7 @@ public final class PlatformPki implements Identities {
             return alone(directory, () -> {
                 if (!isCurrent(identity.certificate(), subject.names())) {
                     KeyPair pair = EcKeys.pair();
-                    write(
-                            identity,
-                            pair.getPrivate(),
-                            Pem.text(
-                                    Pem.CERTIFICATE,
-                                    certificate(subject, pair.getPublic()).getEncoded()));
+                    write(identity, pair.getPrivate(), Pem.text(certificate(subject, pair.getPublic())));
                 }
                 return identity;
             });

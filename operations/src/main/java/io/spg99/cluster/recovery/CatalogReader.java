@@ -3,15 +3,13 @@ package io.spg99.cluster.recovery;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.input.UserError;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.lifecycle.catalog.StoredDatabases;
 import io.spg99.lifecycle.database.StoredArchive;
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.storage.history.TimelineOwner;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.ActorSystem;
@@ -52,24 +50,16 @@ final class CatalogReader implements AutoCloseable {
     /** Returns the databases in the order of their names. Blocks. */
     List<Entry> read(Connection connection) throws SQLException {
         requireTables(connection);
-        List<Entry> entries = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(DATABASES)) {
-            while (rows.next()) {
-                TimelineOwner owner = new TimelineOwner(rows.getString(1), rows.getString(2), rows.getString(3));
-                entries.add(replay(connection, owner));
-            }
-        }
-        return entries;
+        return Queries.query(connection, DATABASES, row -> {
+            TimelineOwner owner = new TimelineOwner(row.getString(1), row.getString(2), row.getString(3));
+            return replay(connection, owner);
+        });
     }
 
     private static void requireTables(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(HAS_TABLES)) {
-            if (!row.next() || !row.getBoolean(1)) {
-                throw new UserError("the WAL in the bucket ends before the platform's catalog was created, so nothing"
-                        + " can be recovered. " + Recovery.EARLIER_RELEASES);
-            }
+        if (!Queries.one(connection, HAS_TABLES, Queries.FLAG)) {
+            throw new UserError("the WAL in the bucket ends before the platform's catalog was created, so nothing"
+                    + " can be recovered. " + Recovery.EARLIER_RELEASES);
         }
     }
 

@@ -1,9 +1,9 @@
 package io.spg99.cluster.rotation;
 
+import io.spg99.storage.file.Digests;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /** IDs that are computed and not random, so that everyone with the same input finds the same objects. */
@@ -19,12 +19,8 @@ public final class DerivedId {
     }
 
     public static TimelineId of(String purpose, byte[] input) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(purpose.getBytes(StandardCharsets.US_ASCII));
-            return new TimelineId(HexFormat.of().formatHex(digest.digest(input), 0, BYTES));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
+        digest.update(purpose.getBytes(StandardCharsets.US_ASCII));
+        return new TimelineId(HexFormat.of().formatHex(digest.digest(input), 0, BYTES));
     }
 }

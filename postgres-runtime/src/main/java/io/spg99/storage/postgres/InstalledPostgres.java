@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.storage.file.Digests;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries.Layout;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
@@ -103,12 +103,7 @@ public final class InstalledPostgres {
 
     /** Changes when a file is installed, upgraded or removed, and when the data directory is moved. */
     private static String digest(Installation installation, Path parent) throws IOException {
-        MessageDigest digest;
-        try {
-            digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        MessageDigest digest = Digests.sha256();
         digest.update((RECIPE + " " + parent + "\n").getBytes(StandardCharsets.UTF_8));
         for (Path directory : installation.directories()) {
             for (Path file : Installation.children(directory)) {

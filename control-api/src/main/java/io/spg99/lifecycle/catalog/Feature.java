@@ -1,0 +1,35 @@
+package io.spg99.lifecycle.catalog;
+
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Says which format each feature needs. A setting of a database declares its format in {@code DatabaseSetting}. The
+ * upgrades page lists the features for operators.
+ *
+ * @param name how an error names the feature to users
+ */
+public record Feature(String name, Format format) {
+
+    public static final Feature HISTORY = new Feature("history, branches and restores", Format.V3);
+    public static final Feature RESTORE_POINTS = new Feature("restore points", Format.V5);
+    public static final Feature PREPARED_BRANCHES = new Feature("masked and schema-only branches", Format.V5);
+    public static final Feature BRANCH_KEYS = new Feature("branch keys", Format.V5);
+    public static final Feature REQUIRED_SCRIPTS = new Feature("required scripts", Format.V5);
+    public static final Feature SECOND_GROUP = new Feature("a second Safekeeper group", Format.V6);
+    public static final Feature RENAME = new Feature("renaming a database", Format.V7);
+    public static final Feature DATABASES_BY_SQL = new Feature("the management of databases by SQL", Format.V7);
+    public static final Feature UNDELETE = new Feature("undeleting a database", Format.V7);
+
+    /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
+    public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
+
+    /**
+     * Fails with a {@link CatalogConflict} while a node without the format is a member. Otherwise it raises the
+     * catalog's version, which keeps such nodes out from then on. Call it before anything of the feature is stored.
+     */
+    public CompletionStage<Void> require(Catalog catalog, Function<Format, List<String>> membersWithout) {
+        return UpgradeGate.require(name, () -> membersWithout.apply(format), () -> catalog.require(format));
+    }
+}

@@ -1,0 +1,56 @@
+package io.spg99.lifecycle.catalog;
+
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The formats that a node of an earlier release may lack, oldest first. A member announces those that it knows as
+ * cluster roles, which older programs ignore. The first use of a {@link Feature} records its format's catalog version,
+ * and a program without that format then refuses to start. These versions have no SQL file, so a start records none.
+ */
+public enum Format {
+    /**
+     * A node without it reads neither compressed WAL nor a branch's manifest, and counts on the whole archive being
+     * there. Its garbage collector ignores pins, and would delete the layers that timelines share.
+     */
+    V3(3, "reads-format-3", 10),
+    /** A node without it would ignore a reader's hold, a branch's script or a key's scope. */
+    V5(5, "reads-format-5", 11),
+    /** A node without it would look for every timeline in the first Safekeeper group. */
+    V6(6, "knows-safekeeper-groups", 12),
+    /** A node without it would drop a database's locale, and could not read the event of a rename or a kept deletion. */
+    V7(7, "reads-format-7", 13);
+
+    private final int number;
+    private final String role;
+    private final int catalogVersion;
+
+    Format(int number, String role, int catalogVersion) {
+        this.number = number;
+        this.role = role;
+        this.catalogVersion = catalogVersion;
+    }
+
+    public static Format numbered(int number) {
+        return Arrays.stream(values())
+                .filter(format -> format.number == number)
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("there is no gate for this format: format=" + number));
+    }
+
+    /** Returns the oldest format that a member with these cluster roles does not know. */
+    public static Optional<Format> firstMissing(Set<String> roles) {
+        return Arrays.stream(values())
+                .filter(format -> !roles.contains(format.role))
+                .findFirst();
+    }
+
+    public String role() {
+        return role;
+    }
+
+    int catalogVersion() {
+        return catalogVersion;
+    }
+}

@@ -1,0 +1,81 @@
+package io.spg99.lifecycle.catalog;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.settings.DatabaseSetting;
+import java.lang.reflect.Field;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Released programs rely on these values, so a row may be added but never changed. */
+class FormatTest {
+
+    @Test
+    void eachFormatHasItsReleasedRoleAndCatalogVersion() {
+        assertEquals(
+                List.of("reads-format-3 10", "reads-format-5 11", "knows-safekeeper-groups 12", "reads-format-7 13"),
+                Stream.of(3, 5, 6, 7)
+                        .map(Format::numbered)
+                        .map(format -> format.role() + " " + format.catalogVersion())
+                        .toList());
+        assertThrows(IllegalArgumentException.class, () -> Format.numbered(4));
+    }
+
+    @Test
+    void theVersionsRiseWithTheFormats_andThisProgramOpensThemAll() {
+        int previous = 9;
+        for (Format format : Format.values()) {
+            assertTrue(format.catalogVersion() > previous, format.name());
+            previous = format.catalogVersion();
+        }
+        assertTrue(previous <= Migrations.KEEPS_DELETED);
+    }
+
+    @Test
+    void eachFeatureNeedsTheFormatOfItsRelease() throws IllegalAccessException {
+        Map<Format, Set<String>> features = new TreeMap<>();
+        for (Field constant : Feature.class.getFields()) {
+            Feature feature = (Feature) constant.get(null);
+            features.computeIfAbsent(feature.format(), format -> new HashSet<>())
+                    .add(constant.getName());
+        }
+
+        assertEquals(
+                Map.of(
+                        Format.V3, Set.of("HISTORY"),
+                        Format.V5, Set.of("RESTORE_POINTS", "PREPARED_BRANCHES", "BRANCH_KEYS", "REQUIRED_SCRIPTS"),
+                        Format.V6, Set.of("SECOND_GROUP"),
+                        Format.V7, Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS")),
+                features);
+    }
+
+    @Test
+    void theTableHasEveryFormatThatASettingDeclares() {
+        assertEquals(
+                List.of(Format.V5, Format.V7),
+                Stream.of(DatabaseSetting.values())
+                        .flatMap(setting -> setting.oldestFormat().stream())
+                        .map(Format::numbered)
+                        .distinct()
+                        .sorted()
+                        .toList());
+    }
+
+    @Test
+    void aMemberLacksTheOldestFormatWhoseRoleItDoesNotHave() {
+        Set<String> roles = new HashSet<>(Set.of("pageserver"));
+        for (Format format : Format.values()) {
+            assertEquals(Optional.of(format), Format.firstMissing(roles));
+            roles.add(format.role());
+        }
+        assertEquals(Optional.empty(), Format.firstMissing(roles));
+    }
+}

@@ -2,9 +2,15 @@ package io.spg99.bench;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** A benchmark in a directory of its own, which is gone afterwards. It needs a JVM of its own; see {@link Workspace}. */
 abstract class Benchmark implements Runnable {
+
+    @Spec
+    CommandSpec spec;
 
     @Override
     public final void run() {
@@ -16,8 +22,14 @@ abstract class Benchmark implements Runnable {
         }
     }
 
-    /** Throws picocli's {@code ParameterException} if an option has a value that cannot be measured. */
+    /** Refuses the values of options that cannot be measured. */
     void checkOptions() {}
+
+    final void refuseIf(boolean wrong, String message) {
+        if (wrong) {
+            throw new ParameterException(spec.commandLine(), message);
+        }
+    }
 
     /** Removes what was made outside the directory. It is called when all processes have ended, also after a signal. */
     void removeLeftovers() throws IOException {}

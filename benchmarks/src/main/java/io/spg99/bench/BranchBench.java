@@ -16,16 +16,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Branches and restores over a directory and over a {@link FarBucket}, beside copies of a stock server. */
 @Command(
@@ -50,9 +43,6 @@ final class BranchBench extends Benchmark {
             return name().toLowerCase(Locale.ROOT);
         }
     }
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--size",
@@ -143,22 +133,18 @@ final class BranchBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (rounds < 1
-                || clients < 1
-                || seconds < 1
-                || branches < 1
-                || together < 1
-                || delayMillis < 0
-                || thinkMillis < 0) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--rounds, --clients, --seconds, --branches and --together must be at least 1, and --delay and --think-time at least 0.");
-        }
-        if (rows.contains(Row.STORAGE) && !stores.contains(Store.DIRECTORY)) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "The row storage is measured in the directory: add that to --stores, or choose other --rows.");
-        }
+        refuseIf(
+                rounds < 1
+                        || clients < 1
+                        || seconds < 1
+                        || branches < 1
+                        || together < 1
+                        || delayMillis < 0
+                        || thinkMillis < 0,
+                "--rounds, --clients, --seconds, --branches and --together must be at least 1, and --delay and --think-time at least 0.");
+        refuseIf(
+                rows.contains(Row.STORAGE) && !stores.contains(Store.DIRECTORY),
+                "The row storage is measured in the directory: add that to --stores, or choose other --rows.");
         smallMegabytes();
         largeMegabytes();
     }
@@ -242,21 +228,13 @@ final class BranchBench extends Benchmark {
     }
 
     private static void fill(List<Contest> contests) throws Exception {
-        List<Callable<Parent>> fills = new ArrayList<>();
-        for (Contest contest : contests) {
-            for (Parent parent : contest.parents().values()) {
-                fills.add(() -> {
-                    parent.fill();
-                    parent.rest();
-                    return parent;
-                });
-            }
-        }
-        try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            for (Future<Parent> fill : threads.invokeAll(fills)) {
-                fill.get();
-            }
-        }
+        List<Parent> parents = contests.stream()
+                .flatMap(contest -> contest.parents().values().stream())
+                .toList();
+        CommonSteps.forEach(parents, parents.size(), parent -> {
+            parent.fill();
+            parent.rest();
+        });
     }
 
     private void measure(List<Contest> contests) throws Exception {

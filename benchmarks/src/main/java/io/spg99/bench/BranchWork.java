@@ -15,9 +15,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.function.Function;
 
 /**
@@ -99,46 +96,23 @@ record BranchWork(int rounds, TpcbClients.Load clients, Duration lead) {
 
     /** Measures what the clients of a database notice of a restore to the middle of their run. */
     void restore(String name, PlatformParent parent) throws InterruptedException {
-        Samples pauses = new Samples();
-        Samples before = new Samples();
-        Samples requests = new Samples();
-        int errors = 0;
-        for (int round = 0; round < rounds; round++) {
-            try (TpcbClients load = TpcbClients.start(parent, clients)) {
-                load.takeLongestPause();
-                Thread.sleep(lead);
-                before.add(load.takeLongestPause());
-                long begin = System.nanoTime();
-                parent.restore(Instant.now().minus(lead.dividedBy(2)));
-                requests.add(Duration.ofNanos(System.nanoTime() - begin));
-                load.awaitCommits();
-                pauses.add(load.takeLongestPause());
-                errors = Math.max(errors, load.mostErrors());
-            }
-        }
+        String figures = TpcbClients.disturb(
+                parent,
+                clients,
+                rounds,
+                lead,
+                "restore",
+                () -> () -> parent.restore(Instant.now().minus(lead.dividedBy(2))));
         parent.rest();
-        System.out.printf(
-                "  %-14s pause: median %.0f ms, most %.0f ms (%.0f ms without a restore); whole restore: median %.0f ms;"
-                        + " most errors of a client: %d%n",
-                name,
-                pauses.medianMillis(),
-                pauses.percentileMillis(100),
-                before.medianMillis(),
-                requests.medianMillis(),
-                errors);
+        System.out.printf("  %-14s %s%n", name, figures);
     }
 
     /** Adds up the objects of new branches, including their pins in the parent's timeline. */
     static void storage(DevProcess dev, PlatformParent parent, int count)
             throws IOException, InterruptedException, ExecutionException {
         Callable<String> branch = () -> parent.branch().path("timeline_id").asText();
-        List<String> timelines = new ArrayList<>();
         long begin = System.nanoTime();
-        try (ExecutorService threads = Executors.newFixedThreadPool(BRANCHES_AT_ONCE)) {
-            for (Future<String> made : threads.invokeAll(Collections.nCopies(count, branch))) {
-                timelines.add(made.get());
-            }
-        }
+        List<String> timelines = CommonSteps.all(Collections.nCopies(count, branch), BRANCHES_AT_ONCE);
         double seconds = (System.nanoTime() - begin) / 1e9;
         ObjectStore objects = new LocalObjectStore(dev.data().resolve("objects"));
         long bytes = objects.size("timelines/" + parent.timeline() + "/pins/");

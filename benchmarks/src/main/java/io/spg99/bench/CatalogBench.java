@@ -1,13 +1,10 @@
 package io.spg99.bench;
 
-import io.spg99.tests.process.ApiClient;
+import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,24 +96,18 @@ final class CatalogBench extends Benchmark {
 
         void wake(boolean counts) throws Exception {
             long begin = System.nanoTime();
-            try (Connection connection = fleet.connect(sleeper());
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery(Fleet.QUERY)) {
-                if (!row.next()) {
-                    throw new SQLException("no answer");
-                }
+            try (Connection connection = fleet.connect(sleeper())) {
+                Queries.one(connection, Fleet.QUERY, Queries.NUMBER);
                 note(wakes, begin, counts);
             }
             fleet.sleep(sleeper());
         }
 
         void list(boolean counts) {
-            long begin = System.nanoTime();
-            ApiClient.Answer answer = dev.api().get(LIST);
-            if (answer.status() != 200 || answer.body().path("items").isEmpty()) {
-                throw new IllegalStateException("no list: " + answer);
+            Duration taken = CommonSteps.list(dev.api(), LIST);
+            if (counts) {
+                lists.add(taken);
             }
-            note(lists, begin, counts);
         }
 
         void startAgain(boolean counts) {

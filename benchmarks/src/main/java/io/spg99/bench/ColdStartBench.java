@@ -7,8 +7,6 @@ import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -17,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -158,18 +155,12 @@ final class ColdStartBench extends Benchmark {
         }
 
         Connection connect() throws SQLException {
-            Properties properties = new Properties();
-            properties.setProperty("user", dev.user());
-            properties.setProperty("password", dev.password());
-            return DriverManager.getConnection(dev.jdbcUrl(name), properties);
+            return dev.connect(name);
         }
 
         void create() throws SQLException {
-            ApiClient.Answer made = dev.api()
-                    .post("/v2/tenants/" + dev.get("tenant") + "/dbs", "{\"name\":\"" + name + "\",\"size\":\"L1\"}");
-            if (made.status() != 201) {
-                throw new IllegalStateException("no database: " + made);
-            }
+            Fleet.created(dev.api()
+                    .post("/v2/tenants/" + dev.get("tenant") + "/dbs", "{\"name\":\"" + name + "\",\"size\":\"L1\"}"));
             dev.api()
                     .awaitDatabase(
                             dev.get("tenant"),
@@ -253,8 +244,7 @@ final class ColdStartBench extends Benchmark {
 
     private static void fill(Connection connection, int megabytes) throws SQLException {
         try (Statement statement = connection.createStatement()) {
-            statement.execute(
-                    "CREATE TABLE small AS SELECT g AS id, md5(g::text) AS text FROM generate_series(1, 1000) g");
+            statement.execute(Fleet.TABLE);
             statement.execute("CREATE TABLE large (id int, text text)");
             for (int done = 0; done < megabytes; done += FILL_STEP) {
                 // Seven rows to a block.
@@ -266,10 +256,8 @@ final class ColdStartBench extends Benchmark {
     }
 
     private static void ask(Connection connection) throws SQLException {
-        try (connection;
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(QUERY)) {
-            if (!rows.next() || rows.getInt(1) != 1000) {
+        try (connection) {
+            if (Queries.one(connection, QUERY, Queries.NUMBER) != 1000) {
                 throw new SQLException("wrong answer");
             }
         }

@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -151,19 +150,11 @@ final class CommitBench extends Benchmark {
     }
 
     private static double tps(List<PgBench.Result> runs) {
-        return median(runs.stream().mapToDouble(PgBench.Result::tps).sorted().toArray());
+        return Samples.median(runs, PgBench.Result::tps);
     }
 
     private static double latency(List<PgBench.Result> runs, int percent) {
-        return median(runs.stream()
-                .mapToDouble(run -> run.latencies().percentileMillis(percent))
-                .sorted()
-                .toArray());
-    }
-
-    static double median(double[] sorted) {
-        int half = sorted.length / 2;
-        return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+        return Samples.median(runs, run -> run.latencies().percentileMillis(percent));
     }
 
     private static Connection awake(DevProcess dev) throws SQLException {
@@ -173,10 +164,9 @@ final class CommitBench extends Benchmark {
     }
 
     static Connection connect(DevProcess dev) throws SQLException {
-        Properties properties = new Properties();
-        properties.setProperty("user", dev.user());
-        properties.setProperty("password", dev.password());
-        return DriverManager.getConnection(dev.jdbcUrl() + "&options=-c%20spg99.pool_mode=session", properties);
+
+        return DriverManager.getConnection(
+                dev.jdbcUrl() + "&options=-c%20spg99.pool_mode=session", dev.user(), dev.password());
     }
 
     static Map<String, String> gateway(DevProcess dev) {

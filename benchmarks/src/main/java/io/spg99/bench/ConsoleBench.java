@@ -98,13 +98,9 @@ final class ConsoleBench extends Benchmark {
     private void answer(ApiClient api, String what, String path) {
         Samples samples = new Samples();
         for (int round = -rounds; round < rounds; round++) {
-            long begin = System.nanoTime();
-            ApiClient.Answer answer = api.get(path);
-            if (answer.status() != 200 || answer.body().path("items").isEmpty()) {
-                throw new IllegalStateException("no list: " + answer);
-            }
+            Duration taken = CommonSteps.list(api, path);
             if (round >= 0) {
-                samples.add(Duration.ofNanos(System.nanoTime() - begin));
+                samples.add(taken);
             }
         }
         System.out.printf("%-44s %10.1f %10.1f%n", what, samples.medianMillis(), samples.percentileMillis(95));

@@ -7,10 +7,7 @@ import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -76,7 +73,7 @@ final class CrashBench extends Benchmark {
     private void measure(DevProcess dev, Path directory) throws Exception {
         System.out.println("filling");
         PgBench bench = load.fill("spg99", dev);
-        commit(dev, "CREATE TABLE healed (generation int)");
+        CommonSteps.executeAndClose(dev.connect(), "CREATE TABLE healed (generation int)");
         for (Victim victim : victims) {
             System.out.println("killing the " + victim.name().toLowerCase(Locale.ROOT));
             crash(victim, dev, bench, directory);
@@ -142,25 +139,8 @@ final class CrashBench extends Benchmark {
 
     /** Repeats a statement until it commits, and returns how long that took. */
     static Duration heal(DevProcess dev, String sql) throws InterruptedException {
-        long began = System.nanoTime();
-        while (true) {
-            try {
-                commit(dev, sql);
-                return Duration.ofNanos(System.nanoTime() - began);
-            } catch (SQLException e) {
-                if (System.nanoTime() - began > HEAL_LIMIT.toNanos()) {
-                    throw new IllegalStateException("it does not come back: limit=" + HEAL_LIMIT, e);
-                }
-                TimeUnit.MILLISECONDS.sleep(5);
-            }
-        }
-    }
-
-    private static void commit(DevProcess dev, String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
-                Statement statement = connection.createStatement()) {
-            statement.execute(sql);
-        }
+        return CommonSteps.untilCommitted(
+                System.nanoTime(), HEAL_LIMIT, () -> CommonSteps.executeAndClose(dev.connect(), sql));
     }
 
     private static String phases(Map<String, double[]> then, Map<String, double[]> now) {

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,7 +36,6 @@ final class FailoverBench extends Benchmark {
     private static final String TENANT = "bench";
     private static final String DATABASE = "app";
     private static final Duration LIMIT = Duration.ofMinutes(2);
-    private static final int TRY_AGAIN_MILLIS = 5;
 
     @Option(names = "--rounds", defaultValue = "5", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
     private int rounds;
@@ -176,17 +174,7 @@ final class FailoverBench extends Benchmark {
         Duration pause(Step fault) throws IOException, SQLException, InterruptedException {
             long began = System.nanoTime();
             fault.run();
-            while (true) {
-                try {
-                    commit();
-                    return Duration.ofNanos(System.nanoTime() - began);
-                } catch (SQLException e) {
-                    if (System.nanoTime() - began > LIMIT.toNanos()) {
-                        throw new IllegalStateException("it does not come back: limit=" + LIMIT, e);
-                    }
-                    TimeUnit.MILLISECONDS.sleep(TRY_AGAIN_MILLIS);
-                }
-            }
+            return CommonSteps.untilCommitted(began, LIMIT, this::commit);
         }
 
         void commit() throws SQLException {
@@ -225,11 +213,8 @@ final class FailoverBench extends Benchmark {
             primary.set("synchronous_standby_names", NAME);
             primary.start();
             next.launch();
-            try (Connection connection = primary.connect();
-                    Statement statement = connection.createStatement()) {
-                // Returns when the standby has it.
-                statement.execute("CREATE TABLE IF NOT EXISTS lost (at timestamptz)");
-            }
+            // Returns when the standby has it.
+            CommonSteps.executeAndClose(primary.connect(), "CREATE TABLE IF NOT EXISTS lost (at timestamptz)");
             Client client = new Client(
                     "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?sslmode=disable&targetServerType=primary"
                             .formatted(primary.port(), next.port()),
@@ -238,10 +223,7 @@ final class FailoverBench extends Benchmark {
             client.commit();
             Duration pause = client.pause(() -> {
                 primary.kill();
-                try (Connection connection = next.connect();
-                        Statement statement = connection.createStatement()) {
-                    statement.execute("SELECT pg_promote()");
-                }
+                CommonSteps.executeAndClose(next.connect(), "SELECT pg_promote()");
             });
             next.stop();
             primary = next;

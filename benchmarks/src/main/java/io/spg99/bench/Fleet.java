@@ -6,14 +6,9 @@ import io.spg99.tests.process.DevProcess;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 
 /** Many databases of one platform, a hundred to a tenant: {@code tenant_000/db_00000} is the first. */
@@ -65,8 +60,9 @@ final class Fleet {
         }
         Fleet fleet = new Fleet(dev, List.copyOf(members));
         long begin = System.nanoTime();
-        fleet.each(
+        CommonSteps.forEach(
                 members,
+                AT_ONCE,
                 member -> created(api.post(
                         "/v2/tenants/" + member.tenant() + "/dbs", "{\"name\":\"%s\"}".formatted(member.name()))));
         System.out.printf("made in %.0f s%n", (System.nanoTime() - begin) / 1e9);
@@ -96,12 +92,8 @@ final class Fleet {
     /** Wakes the first so many for the first time, and gives each a small table. */
     void fill(int count) throws Exception {
         System.out.printf("filling %,d%n", count);
-        each(members.subList(0, count), member -> {
-            try (Connection connection = connect(member);
-                    Statement statement = connection.createStatement()) {
-                return statement.executeUpdate(TABLE);
-            }
-        });
+        CommonSteps.forEach(
+                members.subList(0, count), AT_ONCE, member -> CommonSteps.executeAndClose(connect(member), TABLE));
     }
 
     /** Stops the first so many, and waits until all that they have written is in snapshots, as of databases that have slept for a while. */
@@ -115,10 +107,7 @@ final class Fleet {
 
     private void sleep(List<Member> awake) throws Exception {
         ApiClient api = dev.api();
-        each(awake, member -> {
-            api.stop(member.tenant(), member.name());
-            return member;
-        });
+        CommonSteps.forEach(awake, AT_ONCE, member -> api.stop(member.tenant(), member.name()));
         for (Member member : awake) {
             api.awaitDatabase(
                     member.tenant(),
@@ -126,23 +115,6 @@ final class Fleet {
                     ASLEEP_LIMIT,
                     json -> !json.path("snapshot_lsn").asText().isEmpty()
                             && json.path("snapshot_lsn").equals(json.path("wal_lsn")));
-        }
-    }
-
-    private interface Work<T> {
-        T of(Member member) throws Exception;
-    }
-
-    private <T> void each(List<Member> some, Work<T> work) throws Exception {
-        try (ExecutorService workers = Executors.newFixedThreadPool(AT_ONCE)) {
-            List<Future<T>> begun = new ArrayList<>();
-            for (Member member : some) {
-                Callable<T> task = () -> work.of(member);
-                begun.add(workers.submit(task));
-            }
-            for (Future<T> one : begun) {
-                one.get();
-            }
         }
     }
 }

@@ -16,7 +16,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -238,15 +237,11 @@ final class GatewayBench extends Benchmark {
 
     private static double[] numbers(List<Measured> runs) {
         return new double[] {
-            median(runs, run -> run.result().tps()),
-            median(runs, run -> run.result().latencies().percentileMillis(50)),
-            median(runs, run -> run.result().latencies().percentileMillis(99)),
-            median(runs, Measured::cpuMicros)
+            Samples.median(runs, run -> run.result().tps()),
+            Samples.median(runs, run -> run.result().latencies().percentileMillis(50)),
+            Samples.median(runs, run -> run.result().latencies().percentileMillis(99)),
+            Samples.median(runs, Measured::cpuMicros)
         };
-    }
-
-    private static double median(List<Measured> runs, ToDoubleFunction<Measured> number) {
-        return CommitBench.median(runs.stream().mapToDouble(number).sorted().toArray());
     }
 
     /** For programs of PostgreSQL that connect there. */

@@ -6,11 +6,9 @@ import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -49,12 +47,8 @@ record GroupWork(int rounds, Duration length) {
                 two[round] = load(dev, twoGroups);
                 print("round " + (round + 1), one[round], two[round]);
             }
-            print("median", median(one), median(two));
+            print("median", Samples.median(one), Samples.median(two));
         }
-    }
-
-    private static double median(double[] values) {
-        return CommitBench.median(Arrays.stream(values).sorted().toArray());
     }
 
     private static void print(String what, double one, double two) {
@@ -66,15 +60,8 @@ record GroupWork(int rounds, Duration length) {
                 .post(
                         "/v2/tenants/" + dev.get("tenant") + "/dbs",
                         "{\"name\": \"%s\", \"safekeeper_group\": %d, \"autoscale\": false}".formatted(name, group)));
-        try (Connection connection = connect(dev, name);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE bulk (filler text)");
-        }
+        CommonSteps.executeAndClose(dev.connect(name), "CREATE TABLE bulk (filler text)");
         return name;
-    }
-
-    private static Connection connect(DevProcess dev, String database) throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password());
     }
 
     /** Returns the MB of WAL a second. The time ends with the last commit, so two Safekeepers have all that counts. */
@@ -90,7 +77,7 @@ record GroupWork(int rounds, Duration length) {
     }
 
     private static String insertUntil(DevProcess dev, String database, long end) throws IOException {
-        try (Connection connection = connect(dev, database);
+        try (Connection connection = dev.connect(database);
                 Statement statement = connection.createStatement()) {
             do {
                 statement.execute(INSERT);
@@ -104,7 +91,7 @@ record GroupWork(int rounds, Duration length) {
     private static long walPositions(DevProcess dev, List<String> databases) throws SQLException {
         long sum = 0;
         for (String database : databases) {
-            try (Connection connection = connect(dev, database)) {
+            try (Connection connection = dev.connect(database)) {
                 sum += Queries.one(connection, "SELECT pg_current_wal_lsn() - '0/0'", Queries.NUMBER);
             }
         }
@@ -120,32 +107,11 @@ record GroupWork(int rounds, Duration length) {
             database.fill();
             database.rest();
             System.out.printf("move of %d MB to the other group under %d clients%n", megabytes, clients.count());
-            Samples pauses = new Samples();
-            Samples before = new Samples();
-            Samples requests = new Samples();
-            int errors = 0;
-            for (int round = 0; round < rounds; round++) {
-                int other = database.group() == 1 ? 2 : 1;
-                try (TpcbClients load = TpcbClients.start(database, clients)) {
-                    load.takeLongestPause();
-                    Thread.sleep(length);
-                    before.add(load.takeLongestPause());
-                    long begin = System.nanoTime();
-                    database.move(other);
-                    requests.add(Duration.ofNanos(System.nanoTime() - begin));
-                    load.awaitCommits();
-                    pauses.add(load.takeLongestPause());
-                    errors = Math.max(errors, load.mostErrors());
-                }
-            }
-            System.out.printf(
-                    "  pause: median %.0f ms, most %.0f ms (%.0f ms without a move); whole move: median %.0f ms;"
-                            + " most errors of a client: %d%n",
-                    pauses.medianMillis(),
-                    pauses.percentileMillis(100),
-                    before.medianMillis(),
-                    requests.medianMillis(),
-                    errors);
+            System.out.println("  "
+                    + TpcbClients.disturb(database, clients, rounds, length, "move", () -> {
+                        int other = database.group() == 1 ? 2 : 1;
+                        return () -> database.move(other);
+                    }));
         }
     }
 }

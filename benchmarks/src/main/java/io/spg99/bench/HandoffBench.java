@@ -8,13 +8,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -139,10 +138,8 @@ final class HandoffBench extends Benchmark {
     private static Duration restart(DevProcess dev) throws SQLException {
         Instant from = Instant.now();
         dev.api().post(path(dev) + "/stop", "");
-        try (Connection connection = CommitBench.connect(dev);
-                Statement statement = connection.createStatement()) {
-            statement.executeUpdate("UPDATE pgbench_branches SET bbalance = bbalance + 1 WHERE bid = 1");
-        }
+        CommonSteps.executeAndClose(
+                CommitBench.connect(dev), "UPDATE pgbench_branches SET bbalance = bbalance + 1 WHERE bid = 1");
         return Duration.between(from, Instant.now());
     }
 
@@ -204,12 +201,11 @@ final class HandoffBench extends Benchmark {
             }
         }
         if (!ratios.isEmpty()) {
-            double[] sorted =
-                    ratios.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+
             System.out.printf(
                     "transactions in the 10 s after a switch,"
                             + " over those before at the same profile: median %.2f, least %.2f%n",
-                    CommitBench.median(sorted), sorted[0]);
+                    Samples.median(ratios), Collections.min(ratios));
         }
     }
 

@@ -9,7 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Clock;
 import java.util.List;
 import java.util.stream.Stream;
@@ -84,12 +83,11 @@ final class HeavyWork {
     }
 
     private static void insertKeys(Side side, int keys) throws SQLException {
-        try (Connection connection = side.login().connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute("DROP TABLE IF EXISTS keys");
-            statement.execute("CREATE TABLE keys (id uuid PRIMARY KEY)");
-            statement.execute("INSERT INTO keys SELECT gen_random_uuid() FROM generate_series(1, " + keys + ")");
-        }
+        CommonSteps.executeAndClose(
+                side.login().connect(),
+                "DROP TABLE IF EXISTS keys",
+                "CREATE TABLE keys (id uuid PRIMARY KEY)",
+                "INSERT INTO keys SELECT gen_random_uuid() FROM generate_series(1, " + keys + ")");
     }
 
     private static void compare(String name, Side stock, Side ours, Step step) throws Exception {

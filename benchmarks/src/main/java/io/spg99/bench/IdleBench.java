@@ -17,10 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * Measures what costs something while nobody uses it: awake databases, beside as many idle stock servers with the same
@@ -47,9 +44,6 @@ final class IdleBench extends Benchmark {
         NODES,
         REQUESTS
     }
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--rows",
@@ -87,14 +81,12 @@ final class IdleBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (seconds < 1 || rate < 1 || settleSeconds < 0) {
-            throw new ParameterException(
-                    spec.commandLine(), "--seconds and --rate must be at least 1, and --settle at least 0.");
-        }
-        if (baseline.isPresent() && !(rows.contains(Row.NODES) && hasJars(baseline.get()))) {
-            throw new ParameterException(
-                    spec.commandLine(), "--baseline needs --rows nodes, and a directory with jars.");
-        }
+        refuseIf(
+                seconds < 1 || rate < 1 || settleSeconds < 0,
+                "--seconds and --rate must be at least 1, and --settle at least 0.");
+        refuseIf(
+                baseline.isPresent() && !(rows.contains(Row.NODES) && hasJars(baseline.get())),
+                "--baseline needs --rows nodes, and a directory with jars.");
     }
 
     private static boolean hasJars(Path directory) {

@@ -10,7 +10,6 @@ import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -21,10 +20,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code spg99 db import} beside pg_dump and pg_restore into a stock server, and the pause of a cutover. */
 @Command(
@@ -41,9 +37,6 @@ final class ImportBench extends Benchmark {
         PLAIN,
         CUTOVER
     }
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--size",
@@ -104,9 +97,7 @@ final class ImportBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (rounds < 1 || rate < 1 || seconds < 1) {
-            throw new ParameterException(spec.commandLine(), "--rounds, --rate and --seconds must be at least 1.");
-        }
+        refuseIf(rounds < 1 || rate < 1 || seconds < 1, "--rounds, --rate and --seconds must be at least 1.");
         PgBenchTables.megabytes(spec, size);
     }
 
@@ -231,7 +222,7 @@ final class ImportBench extends Benchmark {
             output.await("postgres://", LIMIT);
             Duration untilDsn = Duration.between(stopped, Instant.now());
             DevProcess dev = setup.dev();
-            try (Connection target = DriverManager.getConnection(dev.jdbcUrl(DATABASE), dev.user(), dev.password());
+            try (Connection target = dev.connect(DATABASE);
                     Statement statement = target.createStatement()) {
                 statement.execute("UPDATE pgbench_branches SET bbalance = bbalance WHERE bid = 1");
                 Duration untilWrite = Duration.between(stopped, Instant.now());

@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Map;
 import java.util.UUID;
 
@@ -34,12 +33,11 @@ final class ImportSource implements AutoCloseable {
         try (Connection connection = server.connect()) {
             PgBenchTables.fill(new PgBench("source", login()), connection, PgBenchTables.accounts(megabytes));
         }
-        try (Connection connection = server.connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE ROLE mover SUPERUSER LOGIN PASSWORD '" + password + "'");
-            statement.execute("ALTER TABLE pgbench_history REPLICA IDENTITY FULL");
-            statement.execute("CHECKPOINT");
-        }
+        CommonSteps.executeAndClose(
+                server.connect(),
+                "CREATE ROLE mover SUPERUSER LOGIN PASSWORD '" + password + "'",
+                "ALTER TABLE pgbench_history REPLICA IDENTITY FULL",
+                "CHECKPOINT");
     }
 
     /** Returns libpq's variables for a login without a password. */

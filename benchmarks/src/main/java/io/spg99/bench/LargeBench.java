@@ -1,5 +1,7 @@
 package io.spg99.bench;
 
+import io.spg99.lifecycle.catalog.Queries;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.readthrough.RelationFile;
@@ -10,10 +12,7 @@ import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -109,31 +108,20 @@ final class LargeBench extends Benchmark {
 
     /** Returns the database's OID. */
     private static int fill(DevProcess dev) throws SQLException {
-        try (Connection connection = connect(dev);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE t (id int PRIMARY KEY, v text)");
-            statement.execute("INSERT INTO t SELECT i, repeat(md5(i::text), 3) FROM generate_series(1, 70000) i");
-            return number(statement, "SELECT oid FROM pg_database WHERE datname = current_database()");
+        try (Connection connection = dev.connect()) {
+            Statements.execute(connection, "CREATE TABLE t (id int PRIMARY KEY, v text)");
+            Statements.execute(
+                    connection, "INSERT INTO t SELECT i, repeat(md5(i::text), 3) FROM generate_series(1, 70000) i");
+            return Math.toIntExact(Queries.one(
+                    connection, "SELECT oid FROM pg_database WHERE datname = current_database()", Queries.NUMBER));
         }
     }
 
     private static Duration wake(DevProcess dev) throws SQLException {
         long begin = System.nanoTime();
-        try (Connection connection = connect(dev);
-                Statement statement = connection.createStatement()) {
-            number(statement, "SELECT length(v) FROM t WHERE id = 4711");
+        try (Connection connection = dev.connect()) {
+            Queries.one(connection, "SELECT length(v) FROM t WHERE id = 4711", Queries.NUMBER);
             return Duration.ofNanos(System.nanoTime() - begin);
-        }
-    }
-
-    private static Connection connect(DevProcess dev) throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
-    }
-
-    private static int number(Statement statement, String query) throws SQLException {
-        try (ResultSet row = statement.executeQuery(query)) {
-            row.next();
-            return row.getInt(1);
         }
     }
 

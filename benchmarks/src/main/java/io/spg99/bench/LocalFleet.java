@@ -4,17 +4,9 @@ import io.spg99.tests.process.LocalPostgres;
 import io.spg99.tests.process.PostgresProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 
 /** Many stock PostgreSQL servers, each over a directory of its own that has existed for a while: what {@link Fleet} is compared with. */
 final class LocalFleet implements AutoCloseable {
@@ -37,9 +29,8 @@ final class LocalFleet implements AutoCloseable {
         LocalPostgres origin = LocalPostgres.create(directory.resolve("origin"));
         settings.forEach(origin::set);
         origin.start();
-        try (Connection connection = origin.connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute(Fleet.TABLE);
+        try {
+            CommonSteps.executeAndClose(origin.connect(), Fleet.TABLE);
         } finally {
             origin.stop();
         }
@@ -62,40 +53,15 @@ final class LocalFleet implements AutoCloseable {
      */
     Duration start() throws Exception {
         long begin = System.nanoTime();
-        each(server -> {
+        CommonSteps.forEach(servers, atOnce, server -> {
             server.start();
-            try (Connection connection = server.connect();
-                    Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery(Fleet.QUERY)) {
-                if (!row.next()) {
-                    throw new SQLException("no answer");
-                }
-            }
+            CommonSteps.executeAndClose(server.connect(), Fleet.QUERY);
         });
         return Duration.ofNanos(System.nanoTime() - begin);
     }
 
     void stop() throws Exception {
-        each(LocalPostgres::stop);
-    }
-
-    private interface Work {
-        void on(LocalPostgres server) throws Exception;
-    }
-
-    private void each(Work work) throws Exception {
-        try (ExecutorService workers = Executors.newFixedThreadPool(atOnce)) {
-            List<Future<?>> begun = new ArrayList<>();
-            for (LocalPostgres server : servers) {
-                begun.add(workers.submit(() -> {
-                    work.on(server);
-                    return server;
-                }));
-            }
-            for (Future<?> one : begun) {
-                one.get();
-            }
-        }
+        CommonSteps.forEach(servers, atOnce, LocalPostgres::stop);
     }
 
     @Override

@@ -1,9 +1,9 @@
 package io.spg99.bench;
 
+import io.spg99.storage.agent.Statements;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.SplittableRandom;
@@ -73,12 +73,9 @@ final class PgBenchTables {
 
     /** Reads one account. Only a complete copy has the last one. */
     static void readAccount(Connection connection, int account) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row =
-                        statement.executeQuery("SELECT abalance FROM pgbench_accounts WHERE aid = " + account)) {
-            if (!row.next()) {
-                throw new IllegalStateException("the copy lacks a row: aid=" + account);
-            }
+        if (Statements.column(connection, "SELECT abalance FROM pgbench_accounts WHERE aid = " + account)
+                .isEmpty()) {
+            throw new IllegalStateException("the copy lacks a row: aid=" + account);
         }
     }
 

@@ -48,11 +48,11 @@ final class PlatformParent implements Parent {
 
     @Override
     public Connection connect() throws SQLException {
-        return DriverManager.getConnection(jdbcUrl(), dev.user(), dev.password());
+        return dev.connect(name);
     }
 
     Connection connectToReplica() throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(name + ".read"), dev.user(), dev.password());
+        return dev.connect(name + ".read");
     }
 
     String jdbcUrl() {
@@ -86,8 +86,7 @@ final class PlatformParent implements Parent {
 
     @Override
     public void rest() {
-        api.stop(tenant, name);
-        api.awaitSnapshot(tenant, name, LIMIT);
+        CommonSteps.sleep(dev, name, LIMIT);
     }
 
     /** Returns the API's answer, when the branch exists. */

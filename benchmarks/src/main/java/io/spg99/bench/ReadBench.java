@@ -20,7 +20,6 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.SortedMap;
@@ -41,7 +40,6 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true)
 final class ReadBench extends Benchmark {
 
-    private static final int ROWS_PER_SCALE = 100_000;
     private static final int POINT_READS = 300;
 
     /** Statements that warm the catalog caches and the upper pages of the index. */
@@ -177,7 +175,7 @@ final class ReadBench extends Benchmark {
                 PreparedStatement select =
                         connection.prepareStatement("SELECT abalance FROM pgbench_accounts WHERE aid = ?")) {
             for (int i = 0; i < FIRST_READS + POINT_READS; i++) {
-                select.setInt(1, 1 + random.nextInt(scale * ROWS_PER_SCALE));
+                select.setInt(1, 1 + random.nextInt(scale * PgBenchTables.ROWS_PER_SCALE));
                 long start = System.nanoTime();
                 select.executeQuery().close();
                 if (i >= FIRST_READS) {
@@ -218,7 +216,7 @@ final class ReadBench extends Benchmark {
                 ratios[round - 1] = ratio;
             }
         }
-        Arrays.sort(ratios);
-        System.out.printf("select-only: median ratio %.3f%n", CommitBench.median(ratios));
+
+        System.out.printf("select-only: median ratio %.3f%n", Samples.median(ratios));
     }
 }

@@ -15,10 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Read replicas beside stock streaming replication, and change streams beside stock decoding. */
 @Command(
@@ -37,9 +34,6 @@ final class ReadersBench extends Benchmark {
         WAKE,
         DECODE
     }
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--size",
@@ -80,10 +74,9 @@ final class ReadersBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (rounds < 1 || seconds < 1 || wakes < 1 || inserts < 1) {
-            throw new ParameterException(
-                    spec.commandLine(), "--rounds, --seconds, --wakes and --inserts must be at least 1.");
-        }
+        refuseIf(
+                rounds < 1 || seconds < 1 || wakes < 1 || inserts < 1,
+                "--rounds, --seconds, --wakes and --inserts must be at least 1.");
         PgBenchTables.megabytes(spec, size);
     }
 

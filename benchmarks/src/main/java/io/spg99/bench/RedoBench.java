@@ -1,12 +1,11 @@
 package io.spg99.bench;
 
+import io.spg99.storage.agent.Statements;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
@@ -104,7 +103,7 @@ final class RedoBench extends Benchmark {
                 lags.add(lag);
             }
         }
-        Arrays.sort(ratios);
+
         System.out.printf(
                 "%d clients, scale %d, %d rounds of %d s: median ratio %.3f,"
                         + " largest lag at the end of a round %.1f MB%n",
@@ -112,7 +111,7 @@ final class RedoBench extends Benchmark {
                 load.scale(),
                 rounds,
                 seconds,
-                CommitBench.median(ratios),
+                Samples.median(ratios),
                 lags.stream().mapToLong(Long::longValue).max().orElse(0) / (double) (1 << 20));
         with.api().stop(with.get("tenant"), with.get("database"));
         long began = System.nanoTime();
@@ -122,9 +121,8 @@ final class RedoBench extends Benchmark {
 
     private double run(PgBench bench, DevProcess dev) throws Exception {
         // A connection that stays keeps the database awake between the runs.
-        try (Connection awake = CommitBench.connect(dev);
-                Statement statement = awake.createStatement()) {
-            statement.execute("SELECT 1");
+        try (Connection awake = CommitBench.connect(dev)) {
+            Statements.execute(awake, "SELECT 1");
             return bench.run(load.clients(), Duration.ofSeconds(seconds), List.of("--protocol=simple"))
                     .tps();
         }

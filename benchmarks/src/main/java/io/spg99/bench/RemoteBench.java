@@ -5,24 +5,16 @@ import io.spg99.bench.RemoteWork.Row;
 import io.spg99.tests.process.FarBucket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * What a real bucket costs: the same work on a platform over a local directory and on platforms over a {@link
@@ -37,9 +29,6 @@ final class RemoteBench extends Benchmark {
 
     /** With {@code --tpcb}, the database is this many times as large as the compute's cache. */
     private static final int CACHES_PER_DATABASE = 4;
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--scale",
@@ -105,15 +94,16 @@ final class RemoteBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (scale < 1 || rounds < 1 || seconds < 0 || delayMillis < 0 || (tpcbMinutes != null && tpcbMinutes < 0.01)) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--scale and --rounds must be at least 1, --tpcb at least 0.01, and --seconds and --delay at least 0.");
-        }
-        if (states.contains(RemoteState.DIRECTORY)) {
-            throw new ParameterException(
-                    spec.commandLine(), "--states takes warm, empty and down. The directory is always measured.");
-        }
+        refuseIf(
+                scale < 1
+                        || rounds < 1
+                        || seconds < 0
+                        || delayMillis < 0
+                        || (tpcbMinutes != null && tpcbMinutes < 0.01),
+                "--scale and --rounds must be at least 1, --tpcb at least 0.01, and --seconds and --delay at least 0.");
+        refuseIf(
+                states.contains(RemoteState.DIRECTORY),
+                "--states takes warm, empty and down. The directory is always measured.");
     }
 
     @Override
@@ -179,17 +169,11 @@ final class RemoteBench extends Benchmark {
                     state.platform(), name -> RemoteDatabase.start(directory, state, bucket, scale, settings));
         }
         System.out.println("filling " + databases.keySet());
-        List<Callable<RemoteDatabase>> fills = new ArrayList<>();
-        databases.values().forEach(database -> fills.add(() -> fillAndWarmUp(database)));
-        try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            for (Future<RemoteDatabase> fill : threads.invokeAll(fills)) {
-                fill.get();
-            }
-        }
+        CommonSteps.forEach(databases.values(), databases.size(), this::fillAndWarmUp);
         bucket.delay(Duration.ofMillis(delayMillis));
     }
 
-    private RemoteDatabase fillAndWarmUp(RemoteDatabase database) throws Exception {
+    private void fillAndWarmUp(RemoteDatabase database) throws Exception {
         database.fill();
         database.sleep();
         for (int wake = 0; wake < warmUp; wake++) {
@@ -198,7 +182,6 @@ final class RemoteBench extends Benchmark {
         }
         database.readEverything();
         database.sleep();
-        return database;
     }
 
     private RemoteDatabase database(RemoteState state) {

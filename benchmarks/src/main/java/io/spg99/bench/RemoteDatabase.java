@@ -6,9 +6,7 @@ import io.spg99.tests.process.FarBucket;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -61,16 +59,11 @@ final class RemoteDatabase implements AutoCloseable {
     }
 
     Connection connect() throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+        return dev.connect();
     }
 
     void execute(String... statements) throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            for (String sql : statements) {
-                statement.execute(sql);
-            }
-        }
+        CommonSteps.executeAndClose(connect(), statements);
     }
 
     void fill() throws IOException, SQLException {
@@ -93,8 +86,7 @@ final class RemoteDatabase implements AutoCloseable {
 
     /** Stops the database, and waits until the Pageserver has stored everything that the next wake reads. */
     void sleep() {
-        stop();
-        dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
+        CommonSteps.sleep(dev, dev.get("database"), SNAPSHOT_LIMIT);
         bucket.awaitQuiet(timeline, QUIET);
     }
 

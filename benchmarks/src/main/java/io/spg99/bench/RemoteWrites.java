@@ -2,6 +2,7 @@ package io.spg99.bench;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -48,9 +49,8 @@ final class RemoteWrites {
     }
 
     private static String summary(List<Double> lags) {
-        double[] sorted =
-                lags.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+
         return "median %.1f MB, largest %.1f MB, last %.1f MB"
-                .formatted(CommitBench.median(sorted), sorted[sorted.length - 1], lags.getLast());
+                .formatted(Samples.median(lags), Collections.max(lags), lags.getLast());
     }
 }

@@ -1,9 +1,9 @@
 package io.spg99.bench;
 
 import io.spg99.lifecycle.catalog.Queries;
+import io.spg99.storage.agent.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.Future;
 
@@ -18,9 +18,7 @@ final class ReplicaLag {
     private ReplicaLag() {}
 
     static void createMarker(Connection writer) throws SQLException {
-        try (Statement statement = writer.createStatement()) {
-            statement.execute("CREATE TABLE marker AS SELECT 0::bigint AS number");
-        }
+        Statements.execute(writer, "CREATE TABLE marker AS SELECT 0::bigint AS number");
     }
 
     /** Adds a sample for each commit, until the load has ended, and at least one. */

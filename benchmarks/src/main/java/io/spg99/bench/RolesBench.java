@@ -3,21 +3,16 @@ package io.spg99.bench;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -75,7 +70,7 @@ final class RolesBench extends Benchmark {
 
     private static List<PgBench> createRoles(DevProcess dev) throws SQLException {
         List<PgBench> roles = new ArrayList<>();
-        try (Connection owner = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+        try (Connection owner = dev.connect();
                 Statement statement = owner.createStatement()) {
             for (int i = 1; i <= ROLES; i++) {
                 String role = "bench_" + i;
@@ -106,10 +101,9 @@ final class RolesBench extends Benchmark {
                 ofOwner[round] = tps(alone, clients);
             }
         }
-        Arrays.sort(ofOwner);
-        Arrays.sort(ofRoles);
-        double owner = CommitBench.median(ofOwner);
-        double five = CommitBench.median(ofRoles);
+
+        double owner = Samples.median(ofOwner);
+        double five = Samples.median(ofRoles);
         System.out.printf("%8d %12.0f %16.0f %7.2f%n", ROLES * clients, owner, five, five / owner);
     }
 
@@ -119,12 +113,8 @@ final class RolesBench extends Benchmark {
                 .<Callable<PgBench.Result>>map(
                         bench -> () -> bench.run(clients, Duration.ofSeconds(seconds), List.of()))
                 .toList();
-        double sum = 0;
-        try (ExecutorService threads = Executors.newCachedThreadPool()) {
-            for (Future<PgBench.Result> run : threads.invokeAll(runs)) {
-                sum += run.get().tps();
-            }
-        }
-        return sum;
+        return CommonSteps.all(runs, runs.size()).stream()
+                .mapToDouble(PgBench.Result::tps)
+                .sum();
     }
 }

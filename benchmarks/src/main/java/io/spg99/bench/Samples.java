@@ -2,8 +2,10 @@ package io.spg99.bench;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.ToDoubleFunction;
 
 /** Durations of one measured thing. */
 final class Samples {
@@ -27,5 +29,20 @@ final class Samples {
         Collections.sort(sorted);
         int rank = (int) Math.ceil(percent / 100.0 * sorted.size());
         return sorted.get(Math.max(rank, 1) - 1).toNanos() / 1e6;
+    }
+
+    /** Unlike {@link #medianMillis}, it takes the mean of the two in the middle. */
+    static double median(double... values) {
+        double[] sorted = Arrays.stream(values).sorted().toArray();
+        int half = sorted.length / 2;
+        return sorted.length % 2 == 1 ? sorted[half] : (sorted[half - 1] + sorted[half]) / 2;
+    }
+
+    static <T> double median(List<T> runs, ToDoubleFunction<T> figure) {
+        return median(runs.stream().mapToDouble(figure).toArray());
+    }
+
+    static double median(List<Double> values) {
+        return median(values, Double::doubleValue);
     }
 }

@@ -5,10 +5,7 @@ import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** What a platform gains from a second group of Safekeepers, and what very many databases cost it. */
 @Command(
@@ -28,9 +25,6 @@ final class ScaleBench extends Benchmark {
         SLEEPING,
         BYTES
     }
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--rows",
@@ -107,17 +101,13 @@ final class ScaleBench extends Benchmark {
 
     @Override
     void checkOptions() {
-        if (rounds < 1 || seconds < 1 || rate < 1 || clients < 1 || wakes < 1 || lists < 1 || copies < 1) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--rounds, --seconds, --rate, --clients, --wakes, --lists and --copies must be at least 1.");
-        }
-        if (few <= SleepingWork.used(wakes) || databases <= few || databases > MOST_DATABASES) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "With %d wakes, --few must be above %d. --databases must be above --few, and at most %d."
-                            .formatted(wakes, SleepingWork.used(wakes), MOST_DATABASES));
-        }
+        refuseIf(
+                rounds < 1 || seconds < 1 || rate < 1 || clients < 1 || wakes < 1 || lists < 1 || copies < 1,
+                "--rounds, --seconds, --rate, --clients, --wakes, --lists and --copies must be at least 1.");
+        refuseIf(
+                few <= SleepingWork.used(wakes) || databases <= few || databases > MOST_DATABASES,
+                "With %d wakes, --few must be above %d. --databases must be above --few, and at most %d."
+                        .formatted(wakes, SleepingWork.used(wakes), MOST_DATABASES));
         PgBenchTables.megabytes(spec, size);
     }
 

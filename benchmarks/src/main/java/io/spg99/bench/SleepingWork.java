@@ -88,15 +88,6 @@ record SleepingWork(int few, int many, int wakes, int lists) {
             }
         }
 
-        Duration list(String path) {
-            long begin = System.nanoTime();
-            ApiClient.Answer answer = api.get(path);
-            if (answer.status() != 200 || answer.body().path("items").isEmpty()) {
-                throw new IllegalStateException("the list has failed: " + answer);
-            }
-            return Duration.ofNanos(System.nanoTime() - begin);
-        }
-
         Duration firstPage() {
             long begin = System.nanoTime();
             for (String path : FIRST_PAGE) {
@@ -186,9 +177,10 @@ record SleepingWork(int few, int many, int wakes, int lists) {
     private void measure(List<Platform> both) throws SQLException, InterruptedException {
         for (int round = -lists; round < lists; round++) {
             for (Platform platform : both) {
-                Duration tenant = platform.list(
+                Duration tenant = CommonSteps.list(
+                        platform.api,
                         "/v2/tenants/" + platform.fleet.members().getFirst().tenant() + "/dbs?limit=50");
-                Duration all = platform.list(LIST_OF_ALL);
+                Duration all = CommonSteps.list(platform.api, LIST_OF_ALL);
                 Duration firstPage = platform.firstPage();
                 if (round >= 0) {
                     platform.tenantLists.add(tenant);

@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 
 /** A stock server, which is copied with {@code pg_basebackup}. */
@@ -50,10 +49,7 @@ final class StockParent implements Parent, AutoCloseable {
     /** It keeps running, because {@code pg_basebackup} needs that. */
     @Override
     public void rest() throws SQLException {
-        try (Connection connection = connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute("CHECKPOINT");
-        }
+        CommonSteps.executeAndClose(connect(), "CHECKPOINT");
     }
 
     @Override

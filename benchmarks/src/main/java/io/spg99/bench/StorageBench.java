@@ -12,10 +12,6 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -124,41 +120,27 @@ final class StorageBench extends Benchmark {
     private void measure(DevProcess dev) throws Exception {
         int rows = megabytes * ROWS_PER_MEGABYTE;
         System.out.println("filling");
-        run(
-                dev,
+        CommonSteps.executeAndClose(
+                dev.connect(),
                 "CREATE TABLE big (id int PRIMARY KEY, v text)",
                 "INSERT INTO big SELECT i, md5(i::text) || md5((-i)::text) || repeat('x', 30)"
                         + " FROM generate_series(1, " + rows + ") i");
-        stop(dev);
+        CommonSteps.sleep(dev, dev.get("database"), SNAPSHOT_LIMIT);
         report(dev, "filled");
         for (int done = 0; done < updates; done += batch) {
-            run(
-                    dev,
+            CommonSteps.executeAndClose(
+                    dev.connect(),
                     "UPDATE big SET v = md5(random()::text) || md5(random()::text) || repeat('y', 30) WHERE id IN"
                             + " (SELECT 1 + floor(random() * " + rows + ")::int FROM generate_series(1, "
                             + Math.min(batch, updates - done) + "))");
         }
-        stop(dev);
+        CommonSteps.sleep(dev, dev.get("database"), SNAPSHOT_LIMIT);
         report(dev, "updated");
         dropHistory(dev);
         double ratio = report(dev, "merged");
         System.out.printf(
                 "%d MB, %d updates: object storage holds %.2f times the compressed live data, WAL aside%n",
                 megabytes, updates, ratio);
-    }
-
-    private static void run(DevProcess dev, String... statements) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
-                Statement statement = connection.createStatement()) {
-            for (String sql : statements) {
-                statement.execute(sql);
-            }
-        }
-    }
-
-    private static void stop(DevProcess dev) {
-        dev.api().stop(dev.get("tenant"), dev.get("database"));
-        dev.api().awaitSnapshot(dev.get("tenant"), dev.get("database"), SNAPSHOT_LIMIT);
     }
 
     static TimelineId timeline(DevProcess dev) {

@@ -158,14 +158,7 @@ final class StormBench extends Benchmark {
         }
         System.out.printf(
                 "%n%d databases at once, median of %d rounds: ratio of wakes to starts of stock servers %.2f%n",
-                databases,
-                rounds,
-                ratios.isEmpty()
-                        ? Double.NaN
-                        : CommitBench.median(ratios.stream()
-                                .mapToDouble(Double::doubleValue)
-                                .sorted()
-                                .toArray()));
+                databases, rounds, ratios.isEmpty() ? Double.NaN : Samples.median(ratios));
         ColdStartBench.printPhases(before, ColdStartBench.phases(dev.api()));
     }
 

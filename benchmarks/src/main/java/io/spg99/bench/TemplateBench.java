@@ -12,10 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Copies a database with the same statements on a platform and on a stock server. */
 @Command(
@@ -23,9 +20,6 @@ import picocli.CommandLine.Spec;
         description = "CREATE DATABASE ... TEMPLATE until the first row of the copy, beside a stock server.",
         mixinStandardHelpOptions = true)
 final class TemplateBench extends Benchmark {
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--sizes",
@@ -55,18 +49,13 @@ final class TemplateBench extends Benchmark {
     private record Server(String name, Login login, Map<String, String> variables) {
 
         void execute(String database, String sql) throws SQLException {
-            try (Connection connection = login.to(database);
-                    Statement statement = connection.createStatement()) {
-                statement.execute(sql);
-            }
+            CommonSteps.executeAndClose(login.to(database), sql);
         }
     }
 
     @Override
     void checkOptions() {
-        if (rounds < 1) {
-            throw new ParameterException(spec.commandLine(), "--rounds must be at least 1.");
-        }
+        refuseIf(rounds < 1, "--rounds must be at least 1.");
         sizes.forEach(size -> PgBenchTables.megabytes(spec, size));
     }
 
@@ -80,17 +69,13 @@ final class TemplateBench extends Benchmark {
                     database -> DriverManager.getConnection(
                             local.jdbcUrl().replace("/postgres?", "/" + database + "?"), "local", ""),
                     local.login());
-            Server platform = new Server(
-                    "SPG99",
-                    database -> DriverManager.getConnection(dev.jdbcUrl(database), dev.user(), dev.password()),
-                    CommitBench.gateway(dev));
+            Server platform = new Server("SPG99", dev::connect, CommitBench.gateway(dev));
             for (String size : sizes) {
                 int accounts = PgBenchTables.accounts(PgBenchTables.megabytes(spec, size));
                 fill(stock, accounts);
                 stock.execute("postgres", "CHECKPOINT");
                 fill(platform, accounts);
-                dev.api().stop(dev.get("tenant"), "source");
-                dev.api().awaitSnapshot(dev.get("tenant"), "source", Parent.LIMIT);
+                CommonSteps.sleep(dev, "source", Parent.LIMIT);
                 System.out.println("statement to first row, template of " + size);
                 compare(stock, platform, accounts, true);
                 compare(stock, platform, accounts, false);

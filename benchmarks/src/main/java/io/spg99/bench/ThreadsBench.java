@@ -110,8 +110,7 @@ final class ThreadsBench extends Benchmark {
     private record Gateway(int threads, Process process, int port, List<Double> found) {
 
         double median() {
-            return CommitBench.median(
-                    found.stream().mapToDouble(tps -> tps).sorted().toArray());
+            return Samples.median(found);
         }
     }
 

@@ -9,6 +9,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,43 @@ final class TpcbClients implements AutoCloseable {
         load.threads.forEach(Thread::start);
         load.awaitCommits();
         return load;
+    }
+
+    /**
+     * Measures what the clients notice of a request that comes after they have run for {@code lead}, and describes that.
+     *
+     * @param next returns the request of a round
+     */
+    static String disturb(
+            Parent database, Load clients, int rounds, Duration lead, String name, Supplier<Runnable> next)
+            throws InterruptedException {
+        Samples pauses = new Samples();
+        Samples before = new Samples();
+        Samples requests = new Samples();
+        int errors = 0;
+        for (int round = 0; round < rounds; round++) {
+            Runnable request = next.get();
+            try (TpcbClients load = start(database, clients)) {
+                load.takeLongestPause();
+                Thread.sleep(lead);
+                before.add(load.takeLongestPause());
+                long begin = System.nanoTime();
+                request.run();
+                requests.add(Duration.ofNanos(System.nanoTime() - begin));
+                load.awaitCommits();
+                pauses.add(load.takeLongestPause());
+                errors = Math.max(errors, load.mostErrors());
+            }
+        }
+        return "pause: median %.0f ms, most %.0f ms (%.0f ms without a %s); whole %s: median %.0f ms; most errors of a client: %d"
+                .formatted(
+                        pauses.medianMillis(),
+                        pauses.percentileMillis(100),
+                        before.medianMillis(),
+                        name,
+                        name,
+                        requests.medianMillis(),
+                        errors);
     }
 
     /** Waits until each client has committed a transaction that began after this call. */

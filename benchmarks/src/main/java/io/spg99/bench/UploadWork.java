@@ -1,5 +1,6 @@
 package io.spg99.bench;
 
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
@@ -12,9 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -54,14 +53,13 @@ final class UploadWork {
 
     /** @param script a new file */
     Result measure(int rate, Duration duration, Path script) throws Exception {
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement()) {
-            statement.execute("CREATE TABLE pgbench_accounts WITH (fillfactor = 90) AS SELECT aid, 0 AS abalance,"
-                    + " encode(sha512(aid::text::bytea), 'hex') AS filler FROM generate_series(1, "
-                    + database.accounts() + ") aid");
-            statement.execute("ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid)");
-            statement.execute("VACUUM (FREEZE, ANALYZE) pgbench_accounts");
-        }
+        CommonSteps.executeAndClose(
+                database.connect(),
+                "CREATE TABLE pgbench_accounts WITH (fillfactor = 90) AS SELECT aid, 0 AS abalance,"
+                        + " encode(sha512(aid::text::bytea), 'hex') AS filler FROM generate_series(1, "
+                        + database.accounts() + ") aid",
+                "ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid)",
+                "VACUUM (FREEZE, ANALYZE) pgbench_accounts");
         database.rest();
         Files.writeString(script, update(ROWS_PER_COMMIT));
         Uploads uploads = watch(new FutureTask<>(() -> database.pgbench()
@@ -153,25 +151,21 @@ final class UploadWork {
 
     private void write(long walBytes) throws SQLException {
         Lsn end = walEnd().plus(walBytes);
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement()) {
-            while (walEnd(statement).isBefore(end)) {
-                statement.execute(update(1000));
+        try (Connection connection = database.connect()) {
+            while (walEnd(connection).isBefore(end)) {
+                Statements.execute(connection, update(1000));
             }
         }
     }
 
     private Lsn walEnd() throws SQLException {
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement()) {
-            return walEnd(statement);
+        try (Connection connection = database.connect()) {
+            return walEnd(connection);
         }
     }
 
-    private static Lsn walEnd(Statement statement) throws SQLException {
-        try (ResultSet row = statement.executeQuery("SELECT pg_current_wal_lsn()")) {
-            row.next();
-            return Lsn.parse(row.getString(1));
-        }
+    private static Lsn walEnd(Connection connection) throws SQLException {
+        return Lsn.parse(
+                Statements.column(connection, "SELECT pg_current_wal_lsn()").getFirst());
     }
 }

@@ -107,20 +107,17 @@ public final class ApiClient {
         HttpRequest request = HttpRequest.newBuilder(URI.create(url + "/v2/events"))
                 .header("Authorization", "Bearer " + key)
                 .build();
-        try {
-            return new EventFollower(
-                    http.send(request, HttpResponse.BodyHandlers.ofLines()).body());
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted", e);
-        }
+        return new EventFollower(
+                send(request, HttpResponse.BodyHandlers.ofLines()).body());
     }
 
     private HttpResponse<String> send(HttpRequest request) {
+        return send(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private <T> HttpResponse<T> send(HttpRequest request, HttpResponse.BodyHandler<T> body) {
         try {
-            return http.send(request, HttpResponse.BodyHandlers.ofString());
+            return http.send(request, body);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {

@@ -9,6 +9,9 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,11 +34,7 @@ public final class DevProcess implements AutoCloseable {
 
     /** Starts {@code dev} on a data directory and free ports, and waits until it says that it is ready. */
     public static DevProcess start(Path data, String... options) {
-        try {
-            return ready(launch(data, options), data);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return start(data, Map.of(), options);
     }
 
     /** @param environment beside this JVM's */
@@ -148,6 +147,15 @@ public final class DevProcess implements AutoCloseable {
     public String jdbcUrl(String database) {
         return "jdbc:postgresql://%s:%s/%s?sslmode=require"
                 .formatted(get("gateway_host"), get("gateway_port"), database);
+    }
+
+    /** Logs in to the demo database as its tenant. */
+    public Connection connect() throws SQLException {
+        return connect(get("database"));
+    }
+
+    public Connection connect(String database) throws SQLException {
+        return DriverManager.getConnection(jdbcUrl(database), user(), password());
     }
 
     public ApiClient api() {

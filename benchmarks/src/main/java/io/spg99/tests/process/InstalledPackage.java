@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** This build's package for machines that cannot build, unpacked once for all tests. */
 public final class InstalledPackage {
@@ -52,9 +51,9 @@ public final class InstalledPackage {
         if (directory == null || !Files.isDirectory(Path.of(directory))) {
             return Optional.empty();
         }
-        try (Stream<Path> made = Files.list(Path.of(directory))) {
-            return made.filter(file -> file.toString().endsWith(ending)).findFirst();
-        }
+        return FileTree.children(Path.of(directory)).stream()
+                .filter(file -> file.toString().endsWith(ending))
+                .findFirst();
     }
 
     /** The directory with the launcher. */

@@ -1,12 +1,12 @@
 package io.spg99.tests.process;
 
+import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /** Reads the logs of a test's nodes, and keeps them so that a failure's cause outlives their directories. */
@@ -22,13 +22,12 @@ public final class NodeLogs {
     public static String read(Path data) throws IOException {
         Path logs = data.resolve("logs");
         StringBuilder text = new StringBuilder();
-        try (Stream<Path> files = Files.list(logs)) {
-            for (Path file : files.filter(file -> file.toString().endsWith(".log.gz"))
-                    .sorted()
-                    .toList()) {
-                try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
-                    text.append(new String(in.readAllBytes(), StandardCharsets.UTF_8));
-                }
+        for (Path file : FileTree.children(logs).stream()
+                .filter(file -> file.toString().endsWith(".log.gz"))
+                .sorted()
+                .toList()) {
+            try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
+                text.append(new String(in.readAllBytes(), StandardCharsets.UTF_8));
             }
         }
         return text + Files.readString(logs.resolve("spg99.log"));

@@ -2,13 +2,12 @@ package io.spg99.tests.process;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.agent.Statements;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Properties;
 
 /**
@@ -37,11 +36,8 @@ public record PrintedDsn(JsonNode json, Path authority) {
         String url = "jdbc:postgresql://%s:%d/%s"
                 .formatted(
                         host, json.path("port").asInt(), json.path("database").asText());
-        try (Connection connection = DriverManager.getConnection(url, login);
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(sql)) {
-            rows.next();
-            return rows.getString(1);
+        try (Connection connection = DriverManager.getConnection(url, login)) {
+            return Statements.column(connection, sql).getFirst();
         }
     }
 }

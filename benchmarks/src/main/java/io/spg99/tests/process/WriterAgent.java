@@ -2,20 +2,19 @@ package io.spg99.tests.process;
 
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.lifecycle.catalog.Queries;
+import io.spg99.storage.agent.Statements;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
-import java.util.stream.Stream;
 
 /** What the agent of a running generation sees: it is superuser over the compute's own Unix socket, and at its files. */
 public final class WriterAgent {
@@ -64,41 +63,37 @@ public final class WriterAgent {
 
     /** Size of the WAL on the compute's disk. */
     public long walMegabytes() throws IOException {
-        try (Stream<Path> files = Files.list(pgdata.resolve("pg_wal"))) {
-            return files.mapToLong(file -> file.toFile().length()).sum() >> 20;
-        }
+        return FileTree.children(pgdata.resolve("pg_wal")).stream()
+                        .mapToLong(file -> file.toFile().length())
+                        .sum()
+                >> 20;
     }
 
     /** Makes PostgreSQL remove at once what WAL it need not keep. */
     public void checkpoint() throws IOException, SQLException {
-        try (Connection connection = connect(BaseImages.AGENT_DATABASE);
-                Statement statement = connection.createStatement()) {
-            statement.execute("CHECKPOINT");
+        try (Connection connection = connect(BaseImages.AGENT_DATABASE)) {
+            Statements.execute(connection, "CHECKPOINT");
         }
     }
 
     public long number(String query) throws IOException, SQLException {
-        try (Connection connection = connect(BaseImages.AGENT_DATABASE);
-                Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(query)) {
-            row.next();
-            return row.getLong(1);
+        try (Connection connection = connect(BaseImages.AGENT_DATABASE)) {
+            return Queries.one(connection, query, Queries.NUMBER);
         }
     }
 
     /** As superuser, to one of the cluster's databases. */
     public Connection connect(String database) throws IOException, SQLException {
-        try (Stream<Path> files = Files.list(pgdata)) {
-            Path socket = files.filter(file -> file.getFileName().toString().matches("\\.s\\.PGSQL\\.[0-9]+"))
-                    .findFirst()
-                    .orElseThrow(() -> new IOException("no server runs in " + pgdata));
-            Properties properties = new Properties();
-            properties.setProperty("user", BaseImages.SUPERUSER);
-            properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
-            properties.setProperty("socketFactoryArg", socket.toString());
-            properties.setProperty("sslmode", "disable");
-            properties.setProperty("password", SocketSecret.of(socket));
-            return DriverManager.getConnection("jdbc:postgresql://localhost/" + database, properties);
-        }
+        Path socket = FileTree.children(pgdata).stream()
+                .filter(file -> file.getFileName().toString().matches("\\.s\\.PGSQL\\.[0-9]+"))
+                .findFirst()
+                .orElseThrow(() -> new IOException("no server runs in " + pgdata));
+        Properties properties = new Properties();
+        properties.setProperty("user", BaseImages.SUPERUSER);
+        properties.setProperty("socketFactory", UnixSocketFactory.class.getName());
+        properties.setProperty("socketFactoryArg", socket.toString());
+        properties.setProperty("sslmode", "disable");
+        properties.setProperty("password", SocketSecret.of(socket));
+        return DriverManager.getConnection("jdbc:postgresql://localhost/" + database, properties);
     }
 }

@@ -215,7 +215,8 @@ public final class FileTree {
         return Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS);
     }
 
-    private static List<Path> children(Path directory) throws IOException {
+    /** Returns the entries of a directory, in no particular order. */
+    public static List<Path> children(Path directory) throws IOException {
         try (Stream<Path> children = Files.list(directory)) {
             return children.toList();
         }

@@ -7,10 +7,15 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs SQL without parameters in an {@link AgentSession}. Both methods block. */
+/** Runs SQL without parameters in an {@link AgentSession}. All methods block. */
 public final class Statements {
 
     private Statements() {}
+
+    @FunctionalInterface
+    public interface Row<T> {
+        T read(ResultSet row) throws SQLException;
+    }
 
     public static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
@@ -20,11 +25,15 @@ public final class Statements {
     }
 
     public static List<String> column(Connection connection, String query) throws SQLException {
-        List<String> values = new ArrayList<>();
+        return rows(connection, query, row -> row.getString(1));
+    }
+
+    public static <T> List<T> rows(Connection connection, String query, Row<T> reader) throws SQLException {
+        List<T> values = new ArrayList<>();
         try (Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(query)) {
             while (rows.next()) {
-                values.add(rows.getString(1));
+                values.add(reader.read(rows));
             }
         }
         return values;

@@ -121,10 +121,6 @@ final class SimConnection implements ReplicationConnection {
         return endpoint.instance();
     }
 
-    String applicationName() {
-        return target.applicationName();
-    }
-
     /** The client's certificate is a Safekeeper's. */
     boolean isPeer() {
         return target.identity().equals(SafekeeperSim.IDENTITY);

@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * The directory that holds everything of one {@code dev} platform, locked while a program runs on it.
@@ -253,9 +252,9 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Without what a new file system has. */
     private static List<Path> contentOf(Path directory) throws IOException {
-        try (Stream<Path> content = Files.list(directory)) {
-            return content.filter(path -> !path.endsWith("lost+found")).toList();
-        }
+        return FileTree.children(directory).stream()
+                .filter(path -> !path.endsWith("lost+found"))
+                .toList();
     }
 
     /** One of {@link #MOUNTED} with nothing in it. */
@@ -417,12 +416,10 @@ public final class DataDirectory implements AutoCloseable {
                 FileTree.delete(outside);
             }
         }
-        try (Stream<Path> content = Files.list(root)) {
-            for (Path path : content.toList()) {
-                // The marker last: until then the directory is known as ours.
-                if (!path.endsWith(kept) && !path.endsWith(MARKER)) {
-                    deletePart(root, path);
-                }
+        for (Path path : FileTree.children(root)) {
+            // The marker last: until then the directory is known as ours.
+            if (!path.endsWith(kept) && !path.endsWith(MARKER)) {
+                deletePart(root, path);
             }
         }
         Files.deleteIfExists(root.resolve(MARKER));

@@ -7,13 +7,13 @@ import io.spg99.cluster.node.NodeRecordsFile;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.cluster.rotation.StoredMasterKey;
+import io.spg99.storage.file.FileTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * Creates a platform's master key and CA at its first start, and tells a key that is lost from one that was never made.
@@ -76,8 +76,6 @@ public final class FirstKeys {
     }
 
     private static boolean hasTimelines(Path safekeepers) throws IOException {
-        try (Stream<Path> content = Files.list(safekeepers)) {
-            return content.anyMatch(path -> Files.isDirectory(path.resolve("timelines")));
-        }
+        return FileTree.children(safekeepers).stream().anyMatch(path -> Files.isDirectory(path.resolve("timelines")));
     }
 }

@@ -21,6 +21,7 @@ import io.spg99.cluster.rotation.StoredMasterKey;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -36,9 +37,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -193,13 +192,7 @@ public final class ClusterNode {
 
     /** Something that hangs holds the node's ports. A process that ends lets go of all. */
     private void awaitEnd(CompletionStage<?> ended) {
-        try {
-            ended.toCompletableFuture().get(END_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException | ExecutionException e) {
-            endProcess(e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Blocking.awaitEnd(ended, END_LIMIT).ifPresent(e -> endProcess(e));
     }
 
     private void endProcess(Throwable why) {

@@ -1,6 +1,7 @@
 package io.spg99.cluster.machine;
 
 import io.spg99.cluster.node.Role;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.Set;
 
@@ -22,7 +23,7 @@ final class RejoinBackoff {
     private static final Duration LONGEST = Duration.ofMinutes(1);
 
     private final Duration first;
-    private Duration last = Duration.ZERO;
+    private int shortInARow;
 
     RejoinBackoff(Set<Role> roles) {
         first = roles.equals(Set.of(Role.GATEWAY)) ? FIRST_OF_GATEWAY : FIRST;
@@ -30,13 +31,7 @@ final class RejoinBackoff {
 
     /** @param membership how long the node was a member */
     Duration after(Duration membership) {
-        if (membership.compareTo(SHORT_MEMBERSHIP) >= 0) {
-            last = Duration.ZERO;
-        } else if (last.isZero()) {
-            last = first;
-        } else {
-            last = last.multipliedBy(2).compareTo(LONGEST) < 0 ? last.multipliedBy(2) : LONGEST;
-        }
-        return last;
+        shortInARow = membership.compareTo(SHORT_MEMBERSHIP) < 0 ? shortInARow + 1 : 0;
+        return shortInARow == 0 ? Duration.ZERO : Delay.doubled(first, LONGEST, shortInARow);
     }
 }

@@ -43,7 +43,6 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
-import scala.concurrent.ExecutionContext;
 
 /** Serves the HTTP API of a control node, and runs the reconciler that keeps the catalog up to date. */
 final class ControlRole {
@@ -227,12 +226,7 @@ final class ControlRole {
         ApiCertificates certificates =
                 new ApiCertificates(generated, operators.get().refresh());
         Duration interval = node.config().getDuration("spg99.gateway.tls.reload-interval");
-        system.scheduler()
-                .scheduleWithFixedDelay(
-                        interval,
-                        interval,
-                        () -> certificates.use(operators.get().refresh()),
-                        ExecutionContext.fromExecutor(node.resources().blocking()));
+        node.repeat(interval, () -> certificates.use(operators.get().refresh()));
         return certificates.context();
     }
 

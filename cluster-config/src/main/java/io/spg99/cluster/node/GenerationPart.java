@@ -15,6 +15,7 @@ import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +25,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -111,15 +111,11 @@ final class GenerationPart implements PartNode.Part {
 
     @Override
     public void close() {
-        blocking.shutdown();
-        try {
-            // Generations whose actors were stopped are being removed.
-            if (!blocking.awaitTermination(REMOVE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("the cleanup of generations timed out, so processes or files may remain");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        // Generations whose actors were stopped are being removed.
+        Blocking.shutDown(
+                blocking,
+                REMOVE_LIMIT,
+                () -> LOG.warn("the cleanup of generations timed out, so processes or files may remain"));
         NodeResources.closeAll(resources);
     }
 }

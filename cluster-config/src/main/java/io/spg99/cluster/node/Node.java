@@ -19,6 +19,7 @@ import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.sibling.MaintenanceLogins;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -31,10 +32,8 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.Cancellable;
@@ -457,12 +456,7 @@ public final class Node {
 
     /** Only logs a failure or a timeout, so that the remaining parts are still stopped. */
     private static void awaitStop(String part, CompletionStage<?> stopping, Deadline deadline) {
-        try {
-            stopping.toCompletableFuture().get(deadline.left().toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("did not shut down cleanly: part={} reason={}", part, e.toString());
-        }
+        Blocking.awaitEnd(stopping, deadline.left())
+                .ifPresent(e -> LOG.warn("did not shut down cleanly: part={} reason={}", part, e.toString()));
     }
 }

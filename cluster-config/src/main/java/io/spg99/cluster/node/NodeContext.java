@@ -3,10 +3,13 @@ package io.spg99.cluster.node;
 import com.typesafe.config.Config;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.system.SystemTimeline;
+import java.time.Duration;
+import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
+import scala.concurrent.ExecutionContext;
 
 /**
  * The objects that every role of one node works with.
@@ -30,5 +33,11 @@ record NodeContext(NodeSettings settings, Identities pki, ActorSystem<Void> syst
     /** Starts a top-level actor, which runs until the node stops. */
     <T> ActorRef<T> spawn(Behavior<T> behavior, String name) {
         return system.systemActorOf(behavior, name, Props.empty());
+    }
+
+    /** Repeats work that blocks, until the node stops. */
+    Cancellable repeat(Duration interval, Runnable work) {
+        return system.scheduler()
+                .scheduleWithFixedDelay(interval, interval, work, ExecutionContext.fromExecutor(resources.blocking()));
     }
 }

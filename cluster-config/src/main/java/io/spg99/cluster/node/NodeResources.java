@@ -19,6 +19,7 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,10 +27,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -235,18 +232,10 @@ final class NodeResources implements AutoCloseable {
     }
 
     static ExecutorService blockingThreads() {
-        AtomicInteger number = new AtomicInteger();
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+        return Blocking.pool(
                 BLOCKING_THREADS,
-                BLOCKING_THREADS,
-                30,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(BLOCKING_QUEUE),
-                task -> Thread.ofPlatform()
-                        .daemon()
-                        .name("blocking-" + number.incrementAndGet())
-                        .unstarted(task));
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+                Duration.ofSeconds(30),
+                BLOCKING_QUEUE,
+                Thread.ofPlatform().daemon().name("blocking-", 1).factory());
     }
 }

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import scala.concurrent.ExecutionContext;
 
 /** Renews the certificates of a running node that has the CA's key. Other nodes use {@link CertificateRenewal}. */
 final class OwnRenewal {
@@ -16,13 +15,7 @@ final class OwnRenewal {
     private OwnRenewal() {}
 
     static void schedule(NodeContext node, PlatformPki authority) {
-        node.system()
-                .scheduler()
-                .scheduleWithFixedDelay(
-                        CertificateRenewal.LOOK_EVERY,
-                        CertificateRenewal.LOOK_EVERY,
-                        () -> renew(authority, node.settings()::externalHosts),
-                        ExecutionContext.fromExecutor(node.resources().blocking()));
+        node.repeat(CertificateRenewal.LOOK_EVERY, () -> renew(authority, node.settings()::externalHosts));
     }
 
     /** Throws nothing, because an exception would end the schedule. */

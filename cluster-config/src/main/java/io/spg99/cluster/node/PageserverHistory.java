@@ -7,6 +7,7 @@ import io.spg99.nodes.pageserver.HistoryWork;
 import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.WalUploader;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
@@ -21,8 +22,6 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The history work of this node's Pageserver. */
 record PageserverHistory(
@@ -93,12 +91,11 @@ record PageserverHistory(
     }
 
     private static Set<String> extensions(PostgresBinaries build) throws IOException {
-        try (Stream<Path> files = Files.list(build.extensions())) {
-            return files.map(file -> file.getFileName().toString())
-                    .filter(name -> name.endsWith(".control"))
-                    .map(name -> name.substring(0, name.lastIndexOf('.')))
-                    .collect(Collectors.toSet());
-        }
+        return FileTree.children(build.extensions()).stream()
+                .map(file -> file.getFileName().toString())
+                .filter(name -> name.endsWith(".control"))
+                .map(name -> name.substring(0, name.lastIndexOf('.')))
+                .collect(Collectors.toSet());
     }
 
     @Override

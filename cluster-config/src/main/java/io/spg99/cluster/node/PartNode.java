@@ -1,11 +1,9 @@
 package io.spg99.cluster.node;
 
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -141,16 +139,8 @@ public final class PartNode {
         if (running == null) {
             return;
         }
-        try {
-            CoordinatedShutdown.get(running)
-                    .runAll(CoordinatedShutdown.jvmExitReason())
-                    .toCompletableFuture()
-                    .get(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.warn("part={} did not shut down cleanly: {}", part.name(), e.toString());
-        }
+        Blocking.awaitEnd(CoordinatedShutdown.get(running).runAll(CoordinatedShutdown.jvmExitReason()), STOP_LIMIT)
+                .ifPresent(e -> LOG.warn("part={} did not shut down cleanly: {}", part.name(), e.toString()));
         part.close();
     }
 }

@@ -16,7 +16,6 @@ import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.cluster.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import scala.concurrent.ExecutionContext;
 
 /**
  * Tells the operator why a node cannot join, if a certificate is the cause. A removed node gets no message from the
@@ -57,13 +56,7 @@ final class RefusalProbe {
                         });
             }
         };
-        Cancellable probes = node.system()
-                .scheduler()
-                .scheduleWithFixedDelay(
-                        INTERVAL,
-                        INTERVAL,
-                        probe,
-                        ExecutionContext.fromExecutor(node.resources().blocking()));
+        Cancellable probes = node.repeat(INTERVAL, probe);
         cluster.registerOnMemberUp((Runnable) probes::cancel);
     }
 

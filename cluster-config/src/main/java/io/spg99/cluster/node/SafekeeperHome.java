@@ -6,6 +6,7 @@ import io.spg99.cluster.files.DurableFiles;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.UserError;
 import io.spg99.nodes.safekeeper.Safekeeper;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.socket.SocketSecret;
 import java.io.IOException;
@@ -47,17 +48,13 @@ public final class SafekeeperHome {
     public static Path open(Path directory, SafekeeperId id) {
         Path root = directory.toAbsolutePath().normalize();
         try {
-            refuseForeign(root);
+            refuseForeign(root, OURS, "files that do not belong to a Safekeeper");
             DurableFiles.createPrivateDirectory(root);
             mark(root, id);
             DurableFiles.createPrivateDirectory(logs(root));
             return root;
-        } catch (AccessDeniedException e) {
-            throw new UserError("cannot write to %s: give this user access, or choose another directory with --data DIR"
-                    .formatted(e.getFile()));
         } catch (IOException e) {
-            throw new UserError("cannot use the directory %s (%s): choose another with --data DIR"
-                    .formatted(root, e.getMessage() == null ? e : e.getMessage()));
+            throw unusable(root, e);
         }
     }
 
@@ -93,20 +90,27 @@ public final class SafekeeperHome {
         return root.resolve("logs");
     }
 
-    private static void refuseForeign(Path root) throws IOException {
+    /** @param foreign says what else the directory contains */
+    static void refuseForeign(Path root, Set<String> ours, String foreign) throws IOException {
         if (!Files.exists(root)) {
             return;
         }
         if (!Files.isDirectory(root)) {
             throw new UserError("%s is not a directory: choose another with --data DIR".formatted(root));
         }
-        try (Stream<Path> content = Files.list(root)) {
-            if (content.anyMatch(path -> !OURS.contains(String.valueOf(path.getFileName())))) {
-                throw new UserError(("%s contains files that do not belong to a Safekeeper:"
-                                + " choose an empty or new directory with --data DIR")
-                        .formatted(root));
-            }
+        if (FileTree.children(root).stream().anyMatch(path -> !ours.contains(String.valueOf(path.getFileName())))) {
+            throw new UserError(
+                    "%s contains %s: choose an empty or new directory with --data DIR".formatted(root, foreign));
         }
+    }
+
+    static UserError unusable(Path root, IOException e) {
+        return new UserError(
+                e instanceof AccessDeniedException denied
+                        ? "cannot write to %s: give this user access, or choose another directory with --data DIR"
+                                .formatted(denied.getFile())
+                        : "cannot use the directory %s (%s): choose another with --data DIR"
+                                .formatted(root, e.getMessage() == null ? e : e.getMessage()));
     }
 
     private static void mark(Path root, SafekeeperId id) throws IOException {

@@ -7,6 +7,7 @@ import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.recovery.BackupCopy;
 import io.spg99.cluster.recovery.Site;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
 import java.net.URI;
@@ -17,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** What {@code --to} names: a directory, or a bucket that {@code spg99.backup.s3} describes. */
 public final class CopyTarget implements BackupCopy.Target {
@@ -77,10 +77,8 @@ public final class CopyTarget implements BackupCopy.Target {
         if (!Files.isDirectory(directory) || Files.isDirectory(directory.resolve("backup/platform"))) {
             return;
         }
-        try (Stream<Path> entries = Files.list(directory)) {
-            if (!entries.allMatch(Files::isDirectory)) {
-                throw new UserError("%s is neither empty nor a copy: name an empty directory".formatted(directory));
-            }
+        if (!FileTree.children(directory).stream().allMatch(Files::isDirectory)) {
+            throw new UserError("%s is neither empty nor a copy: name an empty directory".formatted(directory));
         }
     }
 

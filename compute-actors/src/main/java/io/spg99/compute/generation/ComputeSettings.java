@@ -137,82 +137,43 @@ public record ComputeSettings(
 
     /** With the profiles of this configuration. */
     public ComputeSettings withProfiles(Config root) {
-        return new ComputeSettings(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections(root),
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                ports,
-                limitsMemory);
+        return with(mostConnections(root), startsAtOnce, extensions, ports, limitsMemory);
     }
 
     public ComputeSettings withStartsAtOnce(int starts) {
-        return new ComputeSettings(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                starts,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                ports,
-                limitsMemory);
+        return with(mostConnections, starts, extensions, ports, limitsMemory);
     }
 
     public ComputeSettings withPorts(PortRange range) {
-        return new ComputeSettings(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                range,
-                limitsMemory);
+        return with(mostConnections, startsAtOnce, extensions, range, limitsMemory);
     }
 
     public ComputeSettings withMemoryLimit(boolean on) {
-        return new ComputeSettings(
-                listenHost,
-                publicHost,
-                spareProfile,
-                mostConnections,
-                startsAtOnce,
-                prepareDeadline,
-                startDeadline,
-                configureDeadline,
-                stopDeadline,
-                extensions,
-                ports,
-                on);
+        return with(mostConnections, startsAtOnce, extensions, ports, on);
     }
 
     public ComputeSettings withExtensions(List<String> names) {
+        return with(mostConnections, startsAtOnce, names, ports, limitsMemory);
+    }
+
+    private ComputeSettings with(
+            int newMostConnections,
+            int newStartsAtOnce,
+            List<String> newExtensions,
+            PortRange newPorts,
+            boolean newLimitsMemory) {
         return new ComputeSettings(
                 listenHost,
                 publicHost,
                 spareProfile,
-                mostConnections,
-                startsAtOnce,
+                newMostConnections,
+                newStartsAtOnce,
                 prepareDeadline,
                 startDeadline,
                 configureDeadline,
                 stopDeadline,
-                names,
-                ports,
-                limitsMemory);
+                newExtensions,
+                newPorts,
+                newLimitsMemory);
     }
 }

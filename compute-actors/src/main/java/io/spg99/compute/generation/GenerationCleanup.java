@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,9 +140,10 @@ final class GenerationCleanup {
     }
 
     private static List<Path> directories(Path parent) throws IOException {
-        try (Stream<Path> children = Files.list(parent)) {
-            return children.filter(Files::isDirectory).sorted().toList();
-        }
+        return FileTree.children(parent).stream()
+                .filter(Files::isDirectory)
+                .sorted()
+                .toList();
     }
 
     private static void deleteIfEmpty(Path directory) throws IOException {

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -109,19 +110,13 @@ final class ManagedConfiguration {
 
     /** Every transaction holds a lock on its own virtual id, from before its first write to its end. Blocks. */
     static Set<String> runningTransactions(Path socket) throws IOException {
-        Set<String> running = new HashSet<>();
+
         try (Connection connection = AgentSession.open(socket)) {
             connection.setNetworkTimeout(Runnable::run, SETTLE_LIMIT_MILLIS);
-            try (Statement statement = connection.createStatement();
-                    ResultSet rows = statement.executeQuery(RUNNING)) {
-                while (rows.next()) {
-                    running.add(rows.getString(1));
-                }
-            }
+            return new HashSet<>(Statements.column(connection, RUNNING));
         } catch (SQLException e) {
             throw new IOException("cannot list the running transactions", e);
         }
-        return running;
     }
 
     /** Connects to the tenant's database, with time limits that suit a handoff, in which clients wait. */

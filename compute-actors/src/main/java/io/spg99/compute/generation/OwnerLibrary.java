@@ -1,13 +1,13 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.ImageKeys;
+import io.spg99.storage.agent.Statements;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
+import java.util.Optional;
 
 /** What the library spg99_owner in a server and the agent have to tell each other, beside the server's own settings. */
 final class OwnerLibrary {
@@ -41,18 +41,13 @@ final class OwnerLibrary {
 
     /** @param connection to the owner's database */
     static boolean disableLoginTriggers(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery(LOGIN_TRIGGERS)) {
-            row.next();
-            String changes = row.getString(1);
-            if (changes == null) {
-                return false;
-            }
-            try (Statement change = connection.createStatement()) {
-                change.execute(changes);
-            }
-            return true;
+        Optional<String> changes = Statements.rows(
+                        connection, LOGIN_TRIGGERS, row -> Optional.ofNullable(row.getString(1)))
+                .getFirst();
+        if (changes.isPresent()) {
+            Statements.execute(connection, changes.get());
         }
+        return changes.isPresent();
     }
 
     static void forgetRefused(Path pgdata) throws IOException {

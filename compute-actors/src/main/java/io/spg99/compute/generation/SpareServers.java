@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
@@ -140,16 +141,8 @@ final class SpareServers implements AutoCloseable {
     }
 
     private void remove(Spare spare) {
-        try {
-            spare.server()
-                    .stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO)
-                    .toCompletableFuture()
-                    .get(STOP_DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("a spare server does not end: directory={}", spare.directory(), e);
-        }
+        Blocking.awaitEnd(spare.server().stop(PostgresProcess.Stop.IMMEDIATE, Duration.ZERO), STOP_DEADLINE)
+                .ifPresent(e -> LOG.debug("a spare server does not end: directory={}", spare.directory(), e));
         removeDirectory(spare.directory());
     }
 
@@ -164,14 +157,10 @@ final class SpareServers implements AutoCloseable {
     /** Ends the waiting server and removes its files. Blocks, some milliseconds if all is well. */
     @Override
     public void close() {
-        executor.shutdown();
-        try {
-            if (!executor.awaitTermination(STOP_DEADLINE.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("a spare server is still being prepared: directory={}", directory);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Blocking.shutDown(
+                executor,
+                STOP_DEADLINE,
+                () -> LOG.warn("a spare server is still being prepared: directory={}", directory));
         Spare spare = waiting.getAndSet(null);
         if (spare != null) {
             remove(spare);

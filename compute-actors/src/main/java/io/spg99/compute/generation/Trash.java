@@ -1,18 +1,15 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,15 +47,12 @@ public final class Trash implements AutoCloseable {
      */
     public Trash(Path root, int maxWaiting) throws IOException {
         this.root = FileTree.makeOpen(root);
-        deleter = new ThreadPoolExecutor(
+        deleter = Blocking.pool(
                 1,
-                1,
-                1,
-                TimeUnit.MINUTES,
-                new LinkedBlockingQueue<>(maxWaiting),
-                Thread.ofPlatform().name("trash").daemon().factory(),
-                (task, executor) -> task.run());
-        deleter.allowCoreThreadTimeOut(true);
+                Duration.ofMinutes(1),
+                maxWaiting,
+                Thread.ofPlatform().name("trash").daemon().factory());
+        deleter.setRejectedExecutionHandler((task, executor) -> task.run());
     }
 
     /** Renames {@code directory} now, so that its path is free, and runs {@code deletion} on it later. */
@@ -76,11 +70,7 @@ public final class Trash implements AutoCloseable {
 
     /** Deletes, in the background, what an earlier run of the program left in the trash. */
     public void resume() throws IOException {
-        List<Path> left;
-        try (Stream<Path> children = Files.list(root)) {
-            left = children.toList();
-        }
-        left.forEach(directory -> deleteLater(directory, FileTree::delete));
+        FileTree.children(root).forEach(directory -> deleteLater(directory, FileTree::delete));
     }
 
     private void deleteLater(Path directory, Deletion deletion) {
@@ -98,13 +88,9 @@ public final class Trash implements AutoCloseable {
 
     @Override
     public void close() {
-        deleter.shutdown();
-        try {
-            if (!deleter.awaitTermination(CLOSE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.info("the next start deletes the remaining data directories: directory={}", root);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Blocking.shutDown(
+                deleter,
+                CLOSE_LIMIT,
+                () -> LOG.info("the next start deletes the remaining data directories: directory={}", root));
     }
 }

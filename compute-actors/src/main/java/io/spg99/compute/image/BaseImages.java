@@ -43,7 +43,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -544,11 +543,10 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** Left by an earlier run: perhaps incomplete after a power failure. */
     private static void removeSpares(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path spare : files.filter(f -> f.getFileName().toString().startsWith("spare-"))
-                    .toList()) {
-                FileTree.delete(spare);
-            }
+        for (Path spare : FileTree.children(directory).stream()
+                .filter(f -> f.getFileName().toString().startsWith("spare-"))
+                .toList()) {
+            FileTree.delete(spare);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.compute.image;
 
 import io.spg99.storage.file.Digests;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -18,7 +19,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.stream.Stream;
 
 /** Makes a base image: initdb, then the first databases, the extension and roles in single-user mode. */
 final class ImageBuilder {
@@ -173,10 +173,10 @@ final class ImageBuilder {
 
     /** Empties what each generation gets anew: WAL and configuration. */
     private static void strip(Path pgdata) throws IOException {
-        try (Stream<Path> files = Files.list(pgdata.resolve("pg_wal"))) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Files.delete(file);
-            }
+        for (Path file : FileTree.children(pgdata.resolve("pg_wal")).stream()
+                .filter(Files::isRegularFile)
+                .toList()) {
+            Files.delete(file);
         }
         for (String name : List.of(
                 "postgresql.conf",

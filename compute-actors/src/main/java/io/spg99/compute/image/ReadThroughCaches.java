@@ -22,6 +22,7 @@ import io.spg99.storage.snapshot.SnapshotBlocks;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.SoftBasebackup;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.FairThreads;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
@@ -533,13 +534,6 @@ public final class ReadThroughCaches implements AutoCloseable {
         caches.values().forEach(cache -> cache.agent.close());
         localReads.close();
         remoteReads.close();
-        threads.shutdown();
-        try {
-            if (!threads.awaitTermination(WHOLE_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
-                threads.shutdownNow();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        Blocking.shutDown(threads, WHOLE_LIMIT, threads::shutdownNow);
     }
 }

@@ -1,11 +1,11 @@
 package io.spg99.compute.statement;
 
 import io.spg99.compute.log.ShownText;
+import io.spg99.storage.agent.Statements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.sql.Timestamp;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -141,15 +141,9 @@ public final class StatementWatch {
     }
 
     private static void ensureView(Connection connection) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            boolean there;
-            try (ResultSet row = statement.executeQuery("SELECT to_regclass('" + VIEW + "') IS NOT NULL")) {
-                row.next();
-                there = row.getBoolean(1);
-            }
-            if (!there) {
-                statement.execute("CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public");
-            }
+        if (Statements.column(connection, "SELECT 1 WHERE to_regclass('" + VIEW + "') IS NOT NULL")
+                .isEmpty()) {
+            Statements.execute(connection, "CREATE EXTENSION IF NOT EXISTS pg_stat_statements SCHEMA public");
         }
     }
 

@@ -88,11 +88,6 @@ final class DatabasePools {
         return pools.stream().anyMatch(pool -> pool.loop().equals(loop));
     }
 
-    /** The memory that the sessions of all pools share. */
-    SessionMemory.Budgets budgets() {
-        return budgets;
-    }
-
     List<ServerPool> all() {
         return pools;
     }

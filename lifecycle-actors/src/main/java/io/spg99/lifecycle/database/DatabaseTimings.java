@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 
 /**
@@ -80,8 +81,6 @@ public record DatabaseTimings(
 
     /** Returns the pause after {@code failures} failed attempts in a row, counted from 1. */
     public Duration backOff(int failures) {
-        int doublings = Math.clamp(failures - 1L, 0, 30);
-        Duration wait = backOffMin.multipliedBy(1L << doublings);
-        return wait.compareTo(backOffMax) < 0 ? wait : backOffMax;
+        return Delay.doubled(backOffMin, backOffMax, failures);
     }
 }

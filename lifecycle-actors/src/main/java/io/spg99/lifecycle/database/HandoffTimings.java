@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database;
 
 import com.typesafe.config.Config;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 
 /**
@@ -53,8 +54,6 @@ public record HandoffTimings(
 
     /** Returns the pause after {@code tries} attempts in a row, counted from 1. */
     public Duration retry(int tries) {
-        int doublings = Math.clamp(tries - 1L, 0, 30);
-        Duration wait = retryMin.multipliedBy(1L << doublings);
-        return wait.compareTo(retryMax) < 0 ? wait : retryMax;
+        return Delay.doubled(retryMin, retryMax, tries);
     }
 }

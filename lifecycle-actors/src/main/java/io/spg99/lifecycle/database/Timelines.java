@@ -165,19 +165,7 @@ public record Timelines(
     }
 
     private Timelines withRestore(Optional<RestoreStarted> running, List<String> toDelete, Optional<Failure> last) {
-        return new Timelines(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                running,
-                former,
-                toDelete,
-                broughtBackByBranch,
-                points,
-                maskedFrom,
-                last);
+        return with(running, former, toDelete, points, maskedFrom, last);
     }
 
     /** @param fromParent the replacement has reset a branch from its parent */
@@ -200,35 +188,13 @@ public record Timelines(
         List<Former> rest = former.stream()
                 .filter(one -> !one.base().timelineId().equals(timelineId))
                 .toList();
-        return new Timelines(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                restoring,
-                rest,
-                abandoned.stream().filter(id -> !id.equals(timelineId)).toList(),
-                broughtBackByBranch,
-                points,
-                maskedFrom,
-                failed);
+        List<String> toDelete =
+                abandoned.stream().filter(id -> !id.equals(timelineId)).toList();
+        return with(restoring, rest, toDelete, points, maskedFrom, failed);
     }
 
     Timelines masked(Lsn from) {
-        return new Timelines(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                restoring,
-                former,
-                abandoned,
-                broughtBackByBranch,
-                points,
-                Optional.of(from),
-                failed);
+        return with(restoring, former, abandoned, points, Optional.of(from), failed);
     }
 
     Timelines withPoint(RestorePoint point) {
@@ -250,19 +216,7 @@ public record Timelines(
     }
 
     private Timelines withPoints(List<RestorePoint> kept, List<String> toDelete) {
-        return new Timelines(
-                firstGeneration,
-                recovery,
-                replacedAt,
-                branchedAt,
-                branchedLsn,
-                restoring,
-                former,
-                toDelete,
-                broughtBackByBranch,
-                kept,
-                maskedFrom,
-                failed);
+        return with(restoring, former, toDelete, kept, maskedFrom, failed);
     }
 
     /** Returns the restore point with this name, unless it has expired. */
@@ -319,5 +273,27 @@ public record Timelines(
                                 .toString()
                                 .replace("-", ""))
                         .in(timeline.group());
+    }
+
+    private Timelines with(
+            Optional<RestoreStarted> newRestoring,
+            List<Former> newFormer,
+            List<String> newAbandoned,
+            List<RestorePoint> newPoints,
+            Optional<Lsn> newMaskedFrom,
+            Optional<Failure> newFailed) {
+        return new Timelines(
+                firstGeneration,
+                recovery,
+                replacedAt,
+                branchedAt,
+                branchedLsn,
+                newRestoring,
+                newFormer,
+                newAbandoned,
+                broughtBackByBranch,
+                newPoints,
+                newMaskedFrom,
+                newFailed);
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.storage.postgres;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries.Layout;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -201,8 +202,6 @@ record Installation(Path root, Layout layout, String version) {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> children = Files.list(directory)) {
-            return children.sorted().toList();
-        }
+        return FileTree.children(directory).stream().sorted().toList();
     }
 }

@@ -2,13 +2,22 @@ package io.spg99.storage.thread;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** Runs blocking work on another thread, and waits for such work. */
 public final class Blocking {
@@ -37,6 +46,43 @@ public final class Blocking {
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         }
+    }
+
+    /** Waits for an end that the caller can do without, and returns why it has not come. An interrupt ends the wait. */
+    public static Optional<Exception> awaitEnd(CompletionStage<?> end, Duration limit) {
+        try {
+            end.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            return Optional.of(e);
+        }
+        return Optional.empty();
+    }
+
+    /** Shuts the threads down, and waits for their tasks. An interrupt ends the wait. */
+    public static void shutDown(ExecutorService threads, Duration limit, Runnable onTimeout) {
+        threads.shutdown();
+        try {
+            if (!threads.awaitTermination(limit.toMillis(), TimeUnit.MILLISECONDS)) {
+                onTimeout.run();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns a pool that keeps no thread while it is idle, and rejects a task if {@code mostWaiting} wait already. */
+    public static ThreadPoolExecutor pool(int threads, Duration idleLimit, int mostWaiting, ThreadFactory factory) {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads,
+                threads,
+                idleLimit.toMillis(),
+                TimeUnit.MILLISECONDS,
+                new LinkedBlockingQueue<>(mostWaiting),
+                factory);
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
     }
 
     private static <T> T call(Callable<T> work) {

@@ -39,6 +39,12 @@ public final class Delay {
         return new Delay(first, longest, new CompletableFuture<Void>().defaultExecutor());
     }
 
+    /** Returns the pause after this many failures in a row, counted from 1, if it doubles with each. */
+    public static Duration doubled(Duration first, Duration longest, int failures) {
+        Duration pause = first.multipliedBy(1L << Math.clamp(failures - 1L, 0, 30));
+        return pause.compareTo(longest) < 0 ? pause : longest;
+    }
+
     /** With {@code Runnable::run}, the work runs on the JVM's only timer thread, so it must be very short. */
     public Delay on(Executor other) {
         return new Delay(first, longest, other);

@@ -2,6 +2,7 @@ package io.spg99.storage.wal;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
@@ -49,5 +50,14 @@ public record TimelineId(@JsonValue String value) {
     @Override
     public String toString() {
         return value;
+    }
+
+    /** Returns empty if the text is no ID. */
+    public static Optional<TimelineId> parse(String text) {
+        try {
+            return Optional.of(new TimelineId(text));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 }

@@ -31,11 +31,6 @@ public final class ReplicationException extends IOException {
         this.sqlState = cause.getSQLState();
     }
 
-    ReplicationException(String message, IOException cause) {
-        super(message + ": " + cause.getMessage(), cause);
-        this.sqlState = null;
-    }
-
     /** What the server gave as reason; internal_error if it gave none. */
     public String sqlState() {
         return sqlState == null ? "XX000" : sqlState;

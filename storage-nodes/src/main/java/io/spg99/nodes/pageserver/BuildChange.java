@@ -4,17 +4,15 @@ import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -153,19 +151,11 @@ final class BuildChange {
     }
 
     private List<Table> compressibleTables() throws SQLException {
-        List<Table> tables = new ArrayList<>();
-        try (Statement statement = tenant.createStatement();
-                ResultSet rows = statement.executeQuery(COMPRESSIBLE_TABLES)) {
-            while (rows.next()) {
-                tables.add(new Table(
-                        rows.getString(1),
-                        rows.getString(2),
-                        rows.getBoolean(3),
-                        rows.getBoolean(4),
-                        rows.getString(5)));
-            }
-        }
-        return tables;
+        return Statements.rows(
+                tenant,
+                COMPRESSIBLE_TABLES,
+                row -> new Table(
+                        row.getString(1), row.getString(2), row.getBoolean(3), row.getBoolean(4), row.getString(5)));
     }
 
     /**

@@ -21,7 +21,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Cancellable;
@@ -90,15 +89,11 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     private static ThreadPoolExecutor threads(String name, int count) {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
+        return Blocking.pool(
                 count,
-                count,
-                30,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(MOST_WAITING),
+                Duration.ofSeconds(30),
+                MOST_WAITING,
                 Thread.ofPlatform().daemon().name(name).factory());
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
     }
 
     @Override

@@ -4,12 +4,12 @@ import io.spg99.nodes.timeline.TimelineActors;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
+import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.time.Duration;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -61,10 +61,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     }
 
     private static ThreadPoolExecutor workers(int count) {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                count, count, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(MOST_WAITING), background("redo"));
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+        return Blocking.pool(count, Duration.ofSeconds(30), MOST_WAITING, background("redo"));
     }
 
     /** Threads that let others run first, where the JVM may say so (Linux, as root): whoever serves clients on this node. */

@@ -85,51 +85,15 @@ public record PageserverSettings(
     }
 
     public PageserverSettings withConfinement(Confinement chosen) {
-        return new PageserverSettings(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                chosen,
-                maxWalForSnapshot);
+        return with(redoDeadline, walForSnapshot, retention, chosen, maxWalForSnapshot);
     }
 
     public PageserverSettings withWalForSnapshot(long bytes) {
-        return new PageserverSettings(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                bytes,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                confinement,
-                maxWalForSnapshot);
+        return with(redoDeadline, bytes, retention, confinement, maxWalForSnapshot);
     }
 
     public PageserverSettings withMaxWalForSnapshot(long bytes) {
-        return new PageserverSettings(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                confinement,
-                bytes);
+        return with(redoDeadline, walForSnapshot, retention, confinement, bytes);
     }
 
     SnapshotSpacing spacing() {
@@ -137,35 +101,11 @@ public record PageserverSettings(
     }
 
     public PageserverSettings withRetention(Duration time) {
-        return new PageserverSettings(
-                workers,
-                sharedBuffersMb,
-                redoDeadline,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                time,
-                confinement,
-                maxWalForSnapshot);
+        return with(redoDeadline, walForSnapshot, time, confinement, maxWalForSnapshot);
     }
 
     public PageserverSettings withRedoDeadline(Duration time) {
-        return new PageserverSettings(
-                workers,
-                sharedBuffersMb,
-                time,
-                cacheLimit,
-                walForSnapshot,
-                mostAge,
-                delay,
-                bootLimit,
-                retryAfter,
-                retention,
-                confinement,
-                maxWalForSnapshot);
+        return with(time, walForSnapshot, retention, confinement, maxWalForSnapshot);
     }
 
     public static PageserverSettings defaults() {
@@ -180,5 +120,26 @@ public record PageserverSettings(
                 Duration.ofSeconds(30),
                 Duration.ofSeconds(10),
                 Duration.ofMinutes(10));
+    }
+
+    private PageserverSettings with(
+            Duration newRedoDeadline,
+            long newWalForSnapshot,
+            Duration newRetention,
+            Confinement newConfinement,
+            long newMaxWalForSnapshot) {
+        return new PageserverSettings(
+                workers,
+                sharedBuffersMb,
+                newRedoDeadline,
+                cacheLimit,
+                newWalForSnapshot,
+                mostAge,
+                delay,
+                bootLimit,
+                retryAfter,
+                newRetention,
+                newConfinement,
+                newMaxWalForSnapshot);
     }
 }

@@ -8,7 +8,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 
 /** Where redo workers run: of each timeline one at a time, and nothing is left of it afterwards. */
 record RedoDirectories(Path root) {
@@ -17,11 +16,9 @@ record RedoDirectories(Path root) {
     static RedoDirectories open(Path root, OsUser user) throws IOException {
         Path directory = root.toAbsolutePath();
         if (Files.isDirectory(directory)) {
-            try (Stream<Path> left = Files.list(directory)) {
-                for (Path path : left.toList()) {
-                    PostgresProcess.removeRemains(path);
-                    FileTree.delete(path);
-                }
+            for (Path path : FileTree.children(directory)) {
+                PostgresProcess.removeRemains(path);
+                FileTree.delete(path);
             }
         } else {
             user.createPrivateDirectory(directory);

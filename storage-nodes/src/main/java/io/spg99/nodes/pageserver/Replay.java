@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.confinement.AllowedPaths;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -28,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -272,18 +272,15 @@ final class Replay implements AutoCloseable {
     }
 
     private static void move(Path from, Path pgWal) throws IOException {
-        try (Stream<Path> files = Files.list(from)) {
-            for (Path file : files.toList()) {
-                Files.move(file, pgWal.resolve(file.getFileName()));
-            }
+        for (Path file : FileTree.children(from)) {
+            Files.move(file, pgWal.resolve(file.getFileName()));
         }
     }
 
     private static void clear(Path pgWal) throws IOException {
-        try (Stream<Path> files = Files.list(pgWal)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Files.delete(file);
-            }
+        for (Path file :
+                FileTree.children(pgWal).stream().filter(Files::isRegularFile).toList()) {
+            Files.delete(file);
         }
     }
 

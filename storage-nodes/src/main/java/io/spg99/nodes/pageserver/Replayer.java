@@ -3,13 +3,13 @@ package io.spg99.nodes.pageserver;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
+import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * What all {@linkplain Replay replays} of one redo worker or sealer share.
@@ -38,14 +38,8 @@ record Replayer(
             Path directory,
             PageserverSettings settings)
             throws IOException {
-        ThreadPoolExecutor readers = new ThreadPoolExecutor(
-                READERS,
-                READERS,
-                10,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                Pageserver.background("redo-read"));
-        readers.allowCoreThreadTimeOut(true);
+        ThreadPoolExecutor readers =
+                Blocking.pool(READERS, Duration.ofSeconds(10), Integer.MAX_VALUE, Pageserver.background("redo-read"));
         return new Replayer(binaries, user, images, library, RedoDirectories.open(directory, user), settings, readers);
     }
 }

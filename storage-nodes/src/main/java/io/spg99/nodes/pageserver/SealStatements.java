@@ -5,6 +5,7 @@ import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -14,12 +15,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.postgresql.PGConnection;
@@ -134,13 +132,7 @@ final class SealStatements {
     }
 
     private static Optional<List<RoleLogin>> logins(Connection connection) throws SQLException {
-        List<RoleLogin> logins = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(LOGINS)) {
-            while (rows.next()) {
-                logins.add(RoleLogin.of(rows));
-            }
-        }
+        List<RoleLogin> logins = Statements.rows(connection, LOGINS, RoleLogin::of);
         return logins.size() > SealedLogins.MOST ? Optional.empty() : Optional.of(logins);
     }
 

@@ -3,6 +3,7 @@ package io.spg99.nodes.safekeeper;
 import io.spg99.nodes.safekeeper.log.FileWalDisk;
 import io.spg99.nodes.safekeeper.log.SpareSegments;
 import io.spg99.storage.file.DurableFiles;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.TimelineId;
 import java.io.Closeable;
 import java.io.IOException;
@@ -13,10 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,21 +68,9 @@ final class SafekeeperStore implements Closeable {
 
     /** Timelines that have a directory. */
     List<TimelineId> timelines() throws IOException {
-        List<TimelineId> found = new ArrayList<>();
-        try (Stream<Path> files = Files.list(timelines)) {
-            for (Path file : files.toList()) {
-                timelineId(String.valueOf(file.getFileName())).ifPresent(found::add);
-            }
-        }
-        return found;
-    }
-
-    private static Optional<TimelineId> timelineId(String name) {
-        try {
-            return Optional.of(new TimelineId(name));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
+        return FileTree.children(timelines).stream()
+                .flatMap(file -> TimelineId.parse(String.valueOf(file.getFileName())).stream())
+                .toList();
     }
 
     FileWalDisk disk(TimelineId timeline, int segmentSize) throws IOException {

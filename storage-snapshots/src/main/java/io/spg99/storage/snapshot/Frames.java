@@ -9,31 +9,40 @@ import java.util.function.Function;
 final class Frames {
 
     private static final int VERSION = 1;
-    private static final int HEADER = 12;
+    static final int HEADER = 12;
     private static final int LEVEL = 3;
 
     private Frames() {}
 
     static byte[] frame(int magic, BodyWriter out) {
-        byte[] compressed = Zstd.compress(out.toByteArray(), LEVEL);
-        return LayerFormat.buffer(HEADER + compressed.length)
+        return withHeader(magic, VERSION, Zstd.compress(out.toByteArray(), LEVEL));
+    }
+
+    static byte[] withHeader(int magic, int version, byte[] body) {
+        return LayerFormat.buffer(HEADER + body.length)
                 .putInt(magic)
-                .putInt(VERSION)
-                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
-                .put(compressed)
+                .putInt(version)
+                .putInt(LayerFormat.crc(body, 0, body.length))
+                .put(body)
                 .array();
+    }
+
+    /** @param unknown what to report if the object has another kind or version */
+    static void checkHeader(String key, byte[] stored, int magic, int version, String unknown)
+            throws CorruptSnapshotException {
+        ByteBuffer header = ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN);
+        if (stored.length < HEADER || header.getInt() != magic || header.getInt() != version) {
+            throw new CorruptSnapshotException(key, unknown);
+        }
+        if (header.getInt() != LayerFormat.crc(stored, HEADER, stored.length - HEADER)) {
+            throw new CorruptSnapshotException(key, "its checksum is wrong");
+        }
     }
 
     /** @param longest the most bytes of the body */
     static <T> T parse(String key, byte[] stored, int magic, int longest, Function<BodyReader, T> parser)
             throws CorruptSnapshotException {
-        ByteBuffer header = ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN);
-        if (stored.length < HEADER || header.getInt() != magic || header.getInt() != VERSION) {
-            throw new CorruptSnapshotException(key, "its kind or its version is unknown");
-        }
-        if (header.getInt() != LayerFormat.crc(stored, HEADER, stored.length - HEADER)) {
-            throw new CorruptSnapshotException(key, "its checksum is wrong");
-        }
+        checkHeader(key, stored, magic, VERSION, "its kind or its version is unknown");
         return BodyReader.parse(key, stored, HEADER, longest, in -> {
             T value = parser.apply(in);
             in.requireEnd();

@@ -141,18 +141,7 @@ public record Manifest(
     }
 
     public Manifest withSystemIdentifier(long identifier) {
-        return new Manifest(
-                timeline,
-                identifier,
-                segmentSize,
-                image,
-                generation,
-                redo,
-                end,
-                madeAtMillis,
-                layers,
-                directories,
-                files);
+        return with(identifier, image);
     }
 
     /** The oldest version of the stored format that can express this manifest. */
@@ -193,11 +182,15 @@ public record Manifest(
 
     /** The same files over a copy of the base image that has another key. */
     public Manifest withImage(String copy) {
+        return with(systemIdentifier, copy);
+    }
+
+    private Manifest with(long newSystemIdentifier, String newImage) {
         return new Manifest(
                 timeline,
-                systemIdentifier,
+                newSystemIdentifier,
                 segmentSize,
-                copy,
+                newImage,
                 generation,
                 redo,
                 end,

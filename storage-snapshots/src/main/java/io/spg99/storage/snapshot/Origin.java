@@ -12,8 +12,6 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +38,6 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
 
     private static final int MAGIC = 0x4F475053;
     private static final int VERSION = 1;
-    private static final int HEADER = 12;
 
     /** The manifest is compressed already. */
     private static final int LEVEL = 1;
@@ -114,25 +111,13 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         out.number(sealed.preparedTransactions().size());
         sealed.preparedTransactions().forEach(name -> out.bytes(name.getBytes(UTF_8)));
         out.bytes(ManifestCodec.encode(first));
-        byte[] compressed = Zstd.compress(out.toByteArray(), LEVEL);
-        return LayerFormat.buffer(HEADER + compressed.length)
-                .putInt(MAGIC)
-                .putInt(VERSION)
-                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
-                .put(compressed)
-                .array();
+        return Frames.withHeader(MAGIC, VERSION, Zstd.compress(out.toByteArray(), LEVEL));
     }
 
     /** @param key the name to report if this is no origin, whole and unchanged */
     static Origin decode(String key, byte[] bytes) throws CorruptSnapshotException {
-        ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (bytes.length <= HEADER || header.getInt() != MAGIC || header.getInt() != VERSION) {
-            throw new CorruptSnapshotException(key, "it is not an origin of version " + VERSION);
-        }
-        if (header.getInt() != LayerFormat.crc(bytes, HEADER, bytes.length - HEADER)) {
-            throw new CorruptSnapshotException(key, "its checksum is wrong");
-        }
-        return BodyReader.parse(key, bytes, HEADER, LONGEST_BODY, in -> read(key, in));
+        Frames.checkHeader(key, bytes, MAGIC, VERSION, "it is not an origin of version " + VERSION);
+        return BodyReader.parse(key, bytes, Frames.HEADER, LONGEST_BODY, in -> read(key, in));
     }
 
     private static Origin read(String key, BodyReader in) {

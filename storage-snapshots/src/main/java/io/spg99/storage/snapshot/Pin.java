@@ -2,8 +2,6 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.wal.Lsn;
 import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Optional;
@@ -28,7 +26,6 @@ public record Pin(Set<String> objects, Optional<Lsn> walFrom) {
 
     private static final int MAGIC = 0x50475053;
     private static final int VERSION = 1;
-    private static final int HEADER = 12;
 
     public Pin {
         objects = Set.copyOf(objects);
@@ -49,26 +46,14 @@ public record Pin(Set<String> objects, Optional<Lsn> walFrom) {
         walFrom.ifPresent(from -> out.fixed(from.value()));
         out.number(objects.size());
         objects.stream().sorted().forEach(out::text);
-        byte[] body = out.toByteArray();
-        return LayerFormat.buffer(HEADER + body.length)
-                .putInt(MAGIC)
-                .putInt(VERSION)
-                .putInt(LayerFormat.crc(body, 0, body.length))
-                .put(body)
-                .array();
+        return Frames.withHeader(MAGIC, VERSION, out.toByteArray());
     }
 
     /** @param key the name to report if these are not the bytes of a pin */
     static Pin decode(String key, byte[] bytes) throws CorruptSnapshotException {
-        ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        if (bytes.length < HEADER || header.getInt() != MAGIC || header.getInt() != VERSION) {
-            throw new CorruptSnapshotException(key, "it is not a pin of version " + VERSION);
-        }
-        if (header.getInt() != LayerFormat.crc(bytes, HEADER, bytes.length - HEADER)) {
-            throw new CorruptSnapshotException(key, "its checksum is wrong");
-        }
+        Frames.checkHeader(key, bytes, MAGIC, VERSION, "it is not a pin of version " + VERSION);
         try {
-            BodyReader in = new BodyReader(Arrays.copyOfRange(bytes, HEADER, bytes.length));
+            BodyReader in = new BodyReader(Arrays.copyOfRange(bytes, Frames.HEADER, bytes.length));
             Optional<Lsn> walFrom = in.upTo(1) == 1 ? Optional.of(new Lsn(in.fixed())) : Optional.empty();
             Set<String> objects = new HashSet<>();
             for (int count = in.count(); count > 0; count--) {

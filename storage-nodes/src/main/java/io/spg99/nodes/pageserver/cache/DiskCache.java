@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,12 +72,12 @@ final class DiskCache {
 
     private void scan() throws IOException {
         List<Found> found = new ArrayList<>();
-        for (Path timeline : list(createPrivate(directory))) {
+        for (Path timeline : FileTree.children(createPrivate(directory))) {
             if (!Files.isDirectory(timeline)) {
                 delete(timeline);
                 continue;
             }
-            for (Path file : list(timeline)) {
+            for (Path file : FileTree.children(timeline)) {
                 BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
                 int length = attributes.isRegularFile() ? ChunkFile.length(attributes.size()) : 0;
                 Chunk.ofFile(String.valueOf(timeline.getFileName()), String.valueOf(file.getFileName()))
@@ -91,12 +90,6 @@ final class DiskCache {
         found.sort(Comparator.comparing(Found::written));
         found.forEach(each -> index.add(each.chunk(), each.length()));
         index.shrinkTo(limit, Optional.empty()).forEach(this::deleteFile);
-    }
-
-    private static List<Path> list(Path directory) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.toList();
-        }
     }
 
     /** The cache has the data of all tenants, which PostgreSQL's user must not read. */

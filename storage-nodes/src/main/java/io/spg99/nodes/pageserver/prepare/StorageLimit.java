@@ -1,13 +1,12 @@
 package io.spg99.nodes.pageserver.prepare;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 
 /**
  * Applies a branch's {@code max_storage_bytes} to its preparation. A writer refuses each write beyond that limit, but
@@ -65,10 +64,10 @@ record StorageLimit(List<Path> directories, long maxStorageBytes, long allowed) 
     private static long sizeOf(List<Path> directories) throws IOException {
         long bytes = 0;
         for (Path directory : directories) {
-            try (Stream<Path> files = Files.list(directory)) {
-                // Unlike Files.size, this gives zero for a file that the server has just removed.
-                bytes += files.mapToLong(file -> file.toFile().length()).sum();
-            }
+            // Unlike Files.size, this gives zero for a file that the server has just removed.
+            bytes += FileTree.children(directory).stream()
+                    .mapToLong(file -> file.toFile().length())
+                    .sum();
         }
         return bytes;
     }

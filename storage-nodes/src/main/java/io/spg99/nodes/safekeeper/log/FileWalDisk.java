@@ -1,6 +1,7 @@
 package io.spg99.nodes.safekeeper.log;
 
 import io.spg99.storage.file.DurableFiles;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.safekeeper.WalSegmentName;
 import java.io.EOFException;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,10 +102,8 @@ public final class FileWalDisk implements WalDisk {
         if (Files.deleteIfExists(directory.resolve(CONTROL))) {
             DurableFiles.syncDirectory(directory);
         }
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.deleteIfExists(file);
-            }
+        for (Path file : FileTree.children(directory)) {
+            Files.deleteIfExists(file);
         }
         Files.deleteIfExists(directory);
         Path parent = directory.toAbsolutePath().getParent();
@@ -176,14 +174,12 @@ public final class FileWalDisk implements WalDisk {
                 open.remove();
             }
         }
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Optional<Segment> segment = WalSegmentName.parse(
-                                file.getFileName().toString().replace(SMALLER, ""), segmentSize)
-                        .map(parsed -> new Segment(parsed.generation(), parsed.number()));
-                if (segment.filter(old -> old.number() < number).isPresent()) {
-                    Files.deleteIfExists(file);
-                }
+        for (Path file : FileTree.children(directory)) {
+            Optional<Segment> segment = WalSegmentName.parse(
+                            file.getFileName().toString().replace(SMALLER, ""), segmentSize)
+                    .map(parsed -> new Segment(parsed.generation(), parsed.number()));
+            if (segment.filter(old -> old.number() < number).isPresent()) {
+                Files.deleteIfExists(file);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.spg99.nodes.safekeeper.log;
 
 import io.spg99.storage.file.DurableFiles;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.thread.Lull;
 import java.io.Closeable;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,17 +55,13 @@ public final class SpareSegments implements Closeable {
         this.directory = directory;
         DurableFiles.createDirectories(directory);
         this.space = new FreeSpace(directory);
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file :
-                    files.filter(file -> file.toString().endsWith(".tmp")).toList()) {
-                Files.deleteIfExists(file);
-            }
+        for (Path file : FileTree.children(directory).stream()
+                .filter(file -> file.toString().endsWith(".tmp"))
+                .toList()) {
+            Files.deleteIfExists(file);
         }
-        this.maker = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread thread = new Thread(task, "spg99-spare-segments");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.maker = Executors.newSingleThreadScheduledExecutor(
+                Thread.ofPlatform().name("spg99-spare-segments").daemon().factory());
         this.afterStarts = new Lull(maker, DELAY);
     }
 
@@ -109,11 +105,10 @@ public final class SpareSegments implements Closeable {
     }
 
     private List<Path> list(int size) throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(file -> file.getFileName().toString().startsWith(size + "-")
-                            && !file.toString().endsWith(".tmp"))
-                    .toList();
-        }
+        return FileTree.children(directory).stream()
+                .filter(file -> file.getFileName().toString().startsWith(size + "-")
+                        && !file.toString().endsWith(".tmp"))
+                .toList();
     }
 
     private synchronized void order(int size, Duration delay) {

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.receive;
 
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 
 /** How long to wait before the next attempt: doubles with each, until something has gone well. */
@@ -8,16 +9,13 @@ final class Backoff {
     static final Duration FIRST = Duration.ofMillis(50);
     static final Duration LAST = Duration.ofSeconds(2);
 
-    private Duration next = FIRST;
+    private int attempts;
 
     Duration next() {
-        Duration wait = next;
-        Duration doubled = next.multipliedBy(2);
-        next = doubled.compareTo(LAST) < 0 ? doubled : LAST;
-        return wait;
+        return Delay.doubled(FIRST, LAST, ++attempts);
     }
 
     void reset() {
-        next = FIRST;
+        attempts = 0;
     }
 }

@@ -145,13 +145,13 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             fatal(context, "28000", "the certificate of a PostgreSQL server does not allow reading WAL");
             return;
         }
-        boolean opens = timelineId(user).filter(timelines::open).isPresent();
+        boolean opens = TimelineId.parse(user).filter(timelines::open).isPresent();
         find(context, user, parameters, System.nanoTime() + (opens ? OPEN_LIMIT.toNanos() : 0));
     }
 
     /** @param deadline until then it may be about to be opened */
     private void find(ChannelHandlerContext context, String user, Map<String, String> parameters, long deadline) {
-        Optional<ServedTimeline> found = timelineId(user).flatMap(timelines::find);
+        Optional<ServedTimeline> found = TimelineId.parse(user).flatMap(timelines::find);
         if (found.isPresent()) {
             begin(context, found.get(), parameters);
         } else if (System.nanoTime() - deadline < 0 && context.channel().isActive()) {
@@ -179,14 +179,6 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     /** A process that can read the socket's secret can also read the node's keys, so the name that it gives is trusted. */
     private static boolean isSafekeeper(String applicationName) {
         return SafekeeperId.ALL.stream().anyMatch(id -> id.value().equals(applicationName));
-    }
-
-    private static Optional<TimelineId> timelineId(String user) {
-        try {
-            return Optional.of(new TimelineId(user));
-        } catch (IllegalArgumentException e) {
-            return Optional.empty();
-        }
     }
 
     private static String commonName(ChannelHandlerContext context) {

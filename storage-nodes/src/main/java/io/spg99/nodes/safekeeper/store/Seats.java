@@ -38,10 +38,6 @@ public record Seats(List<Holder> holders) {
         return holders.stream().filter(holder -> holder.seat().equals(seat)).findFirst();
     }
 
-    boolean has(Holder holder) {
-        return holders.stream().anyMatch(holder::isSameAs);
-    }
-
     /** Under the names that go with promises. */
     List<SafekeeperId> names() {
         return holders.stream().map(Holder::name).toList();

@@ -251,7 +251,7 @@ final class SafekeeperSim {
             world.checker().reopened(this, known, found);
             diedCutting = false;
         }
-        network().listen(machine(), PORT, new Network.Endpoint(next, new WalService()));
+        network().listen(machine(), PORT, new SimNetwork.Endpoint(next, new WalService()));
         SimRef<SafekeeperCommand> door =
                 new SimRef<>(machine(), command -> network().send(next, () -> onCommand(command)));
         ref = door;
@@ -369,7 +369,7 @@ final class SafekeeperSim {
         world.checker().removed(this, position, world.archive().newest().horizon());
     }
 
-    private Network network() {
+    private SimNetwork network() {
         return world.network();
     }
 

@@ -83,9 +83,9 @@ final class SimConnection implements ReplicationConnection {
     private static final Object END = new Object();
 
     private final Scheduler scheduler;
-    private final Network network;
+    private final SimNetwork network;
     private final Instance client;
-    private final Network.Endpoint endpoint;
+    private final SimNetwork.Endpoint endpoint;
     private final ReplicationTarget target;
     private final Way toServer;
     private final Way toClient;
@@ -100,9 +100,9 @@ final class SimConnection implements ReplicationConnection {
 
     SimConnection(
             Scheduler scheduler,
-            Network network,
+            SimNetwork network,
             Instance client,
-            Network.Endpoint endpoint,
+            SimNetwork.Endpoint endpoint,
             ReplicationTarget target) {
         this.scheduler = scheduler;
         this.network = network;

@@ -37,7 +37,7 @@ final class Simulation {
     private final Coverage coverage = new Coverage(Visited.values());
     private final Scheduler scheduler;
     private final Logger logger;
-    private final Network network;
+    private final SimNetwork network;
     private final Checker checker;
     private final ArchiveSim archive;
     private final TimelineBase base;
@@ -123,7 +123,7 @@ final class Simulation {
         this.numberAtStart = seed % 3 == 0 ? 40 : TimelineBase.CREATION;
         this.lastGeneration = numberAtStart;
         this.logger = trace.logger(scheduler);
-        this.network = new Network(scheduler, coverage);
+        this.network = new SimNetwork(scheduler, coverage);
         GenerationWal creation = GenerationWal.creation(scheduler.random().split());
         // The first group's Safekeepers name no group at their login, so the timeline must be in each of the two.
         this.base = GenerationWal.baseIn(seed % 8 < 4 ? SafekeeperGroup.FIRST : SECOND_GROUP, creation.base());
@@ -164,7 +164,7 @@ final class Simulation {
         return logger;
     }
 
-    Network network() {
+    SimNetwork network() {
         return network;
     }
 

@@ -164,7 +164,7 @@ final class WriterSim implements SimConnection.Server {
         world.checker().written(written);
         wal = written;
         written.record(40);
-        world.network().listen(instance.toString(), generation(), new Network.Endpoint(instance, this));
+        world.network().listen(instance.toString(), generation(), new SimNetwork.Endpoint(instance, this));
         scheduler.say(() -> "accepts connections, writes from " + start.end());
         owner.accepting(this);
         world.otherGroup().ifPresent(group -> group.follow(start, address()));

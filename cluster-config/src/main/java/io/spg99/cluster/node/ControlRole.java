@@ -230,8 +230,8 @@ final class ControlRole {
         return certificates.context();
     }
 
-    private Admission admission() {
-        return new Admission(
+    private JoinAdmission admission() {
+        return new JoinAdmission(
                 node.pki().authority().orElseThrow(),
                 settings.secrets(),
                 new MasterKeyFiles(settings.data()),

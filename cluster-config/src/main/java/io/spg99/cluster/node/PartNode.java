@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A process that runs a single part of the platform, with no journal and no keys but its certificate. It outlives its
- * cluster: when that is gone (see {@link PartMember}), it starts a new ActorSystem, because Pekko lets none join twice,
+ * cluster: when that is gone (see {@link PartGuardian}), it starts a new ActorSystem, because Pekko lets none join twice,
  * and joins the cluster that its seeds have formed since. All methods block.
  */
 public final class PartNode {
@@ -101,7 +101,7 @@ public final class PartNode {
                     + String.join(", ", member.seeds()) + " …");
         }
         ActorSystem<?> begun =
-                Membership.begin(member, PartMember.create(part.name(), part.begin(), listener()), Map.of());
+                Membership.begin(member, PartGuardian.create(part.name(), part.begin(), listener()), Map.of());
         if (stopHook != null) {
             stopHook.cancel();
         }
@@ -110,8 +110,8 @@ public final class PartNode {
         return begun;
     }
 
-    private PartMember.Listener listener() {
-        return new PartMember.Listener() {
+    private PartGuardian.Listener listener() {
+        return new PartGuardian.Listener() {
             @Override
             public void joined() {
                 progress.accept(part.name() + " is ready.");

@@ -1,4 +1,8 @@
-/** One member of the platform: which parts run in this process, and how they are put together. */
+/**
+ * One member of the platform. By job, begin with {@code Node} (roles), {@code PartNode} (a process with one part),
+ * {@code NodeRegistry} (the list of nodes), {@code CertificateRegistry} (certificates) and {@code SettingsFile}
+ * (settings). The messages between nodes cannot leave this package, because they travel under their class names.
+ */
 @NullMarked
 package io.spg99.cluster.node;
 

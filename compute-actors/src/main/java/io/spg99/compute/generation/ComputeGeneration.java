@@ -58,7 +58,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
  * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
- * {@link StatementMonitor}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link DeferredTasks} and
+ * {@link StatementPoller}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link DeferredTasks} and
  * {@link Maintenance} while it serves; {@link Shutdown} at its end.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
@@ -82,7 +82,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final Admission admission;
     private final ServerMemory memory;
     private final ServerMonitor monitor;
-    private final StatementMonitor statements;
+    private final StatementPoller statements;
     private final LoginSync logins;
     private final SlotSync slots;
     private final LimitSync limits;
@@ -143,7 +143,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
         this.monitor = new ServerMonitor(shared, server);
-        this.statements = new StatementMonitor(shared, server);
+        this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
         this.slots = new SlotSync(shared, server);
         this.limits = new LimitSync(shared);

@@ -64,7 +64,7 @@ final class Shutdown {
     private final ComputeNode node;
     private final GenerationServer server;
     private final Standby standby;
-    private final StatementMonitor statements;
+    private final StatementPoller statements;
     private final SlotSync slots;
 
     /** Present in ENDING. */
@@ -88,7 +88,7 @@ final class Shutdown {
             GenerationContext context,
             GenerationServer server,
             Standby standby,
-            StatementMonitor statements,
+            StatementPoller statements,
             SlotSync slots) {
         this.context = context;
         this.spec = context.spec();

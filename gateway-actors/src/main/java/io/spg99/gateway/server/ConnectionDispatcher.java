@@ -31,7 +31,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private final PoolContext context;
     private final Set<PooledSession> sessions;
-    private final SiblingPools siblings;
+    private final OtherPools otherPools;
     private final PoolConnections connections;
     private final PoolLease lease;
     private final PoolFreeze freeze;
@@ -53,22 +53,22 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             PoolContext context,
             DatabasePools database,
             Set<PooledSession> sessions,
-            SiblingPools siblings,
+            OtherPools otherPools,
             PoolConnections connections,
             PoolLease lease,
             PoolFreeze freeze) {
         this.context = context;
         this.sessions = sessions;
-        this.siblings = siblings;
+        this.otherPools = otherPools;
         this.connections = connections;
         this.lease = lease;
         this.freeze = freeze;
         waiting = new WaitQueue(context);
-        opener = new ConnectionOpener(context, database, siblings, connections, waiting, refused, this);
+        opener = new ConnectionOpener(context, database, otherPools, connections, waiting, refused, this);
         limits = new ConnectionLimits(
-                context.loop(), siblings, connections, waiting, refused, this::enqueue, this::serve);
+                context.loop(), otherPools, connections, waiting, refused, this::enqueue, this::serve);
         slowStart = new SlowStart(context.loop(), this::serve);
-        listenRestore = new ListenRestore(sessions, siblings, this::serve);
+        listenRestore = new ListenRestore(sessions, otherPools, this::serve);
     }
 
     ListenRestore listenRestore() {
@@ -183,7 +183,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             // The cancel request must not hit the next session. The connection comes back in cancelDelivered.
             return;
         }
-        ServerPool requester = siblings.takeRequester();
+        ServerPool requester = otherPools.takeRequester();
         if (requester != null) {
             connections.drop(server);
             serveLater(requester);
@@ -227,7 +227,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         if (connections.dropLongestIdle()) {
             serveLater(other);
         } else {
-            siblings.rememberRequester(other);
+            otherPools.rememberRequester(other);
         }
     }
 
@@ -348,7 +348,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     public void defaultsChanged(ServerConnection server, Map<String, String> replaced) {
         ClientRole role = server.role();
         applyNewDefaults(role, replaced);
-        siblings.forEach(pool -> pool.dispatcher().applyNewDefaults(role, replaced));
+        otherPools.forEach(pool -> pool.dispatcher().applyNewDefaults(role, replaced));
     }
 
     /** Where backends report their logins, each session and each connection finds out what has changed for its role. */
@@ -363,7 +363,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     /** A new login of this role would differ from this one, so all connections that have it are closed. */
     void loginOutdated(ClientRole role, LoginReport outdated) {
         retireLogin(role, outdated);
-        siblings.forEach(pool -> pool.dispatcher().retireLogin(role, outdated));
+        otherPools.forEach(pool -> pool.dispatcher().retireLogin(role, outdated));
     }
 
     private void retireLogin(ClientRole role, LoginReport outdated) {
@@ -404,7 +404,7 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     void writerChanged() {
         slowStart.begin();
         listenRestore.listenAgain();
-        siblings.forEach(pool -> pool.dispatcher().listenRestore().listenAgain());
+        otherPools.forEach(pool -> pool.dispatcher().listenRestore().listenAgain());
     }
 
     /** Closes unused connections to earlier writers, and admits those that were opened ahead of this lease. */

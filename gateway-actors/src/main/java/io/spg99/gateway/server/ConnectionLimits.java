@@ -37,7 +37,7 @@ final class ConnectionLimits {
     private static final Duration LIMITED_IDLE = Duration.ofSeconds(1);
 
     private final EventLoop loop;
-    private final SiblingPools siblings;
+    private final OtherPools otherPools;
     private final PoolConnections connections;
     private final WaitQueue waiting;
     private final RefusedRoles refused;
@@ -49,14 +49,14 @@ final class ConnectionLimits {
 
     ConnectionLimits(
             EventLoop loop,
-            SiblingPools siblings,
+            OtherPools otherPools,
             PoolConnections connections,
             WaitQueue waiting,
             RefusedRoles refused,
             Consumer<PooledSession> enqueue,
             Runnable serve) {
         this.loop = loop;
-        this.siblings = siblings;
+        this.otherPools = otherPools;
         this.connections = connections;
         this.waiting = waiting;
         this.refused = refused;
@@ -101,7 +101,7 @@ final class ConnectionLimits {
         } else {
             String role = session.status().role().name();
             closeIdleConnectionsOf(role);
-            siblings.forEach(pool -> pool.dispatcher().limits().closeIdleConnectionsOf(role));
+            otherPools.forEach(pool -> pool.dispatcher().limits().closeIdleConnectionsOf(role));
         }
         loop.schedule(() -> retry(session), Math.max(waited, FIRST_PAUSE.toNanos()), TimeUnit.NANOSECONDS);
     }
@@ -122,9 +122,9 @@ final class ConnectionLimits {
         pause(role, hasNone ? SHORT_PAUSE : LONG_PAUSE);
         if (error.message().startsWith(DATABASE_LIMIT)) {
             closeIdleConnections();
-            siblings.askForRoom();
+            otherPools.askForRoom();
         } else if (hasNone) {
-            siblings.forEach(pool -> pool.dispatcher().limits().giveUpConnectionOf(role));
+            otherPools.forEach(pool -> pool.dispatcher().limits().giveUpConnectionOf(role));
         }
         sincePrevious.ifPresent(elapsed -> {
             long limit = Math.max(SHARED_WAIT.toNanos(), elapsed);
@@ -161,6 +161,6 @@ final class ConnectionLimits {
 
     private void closeIdleConnections() {
         connections.dropIdle();
-        siblings.forEach(pool -> pool.dispatcher().closeIdleConnections());
+        otherPools.forEach(pool -> pool.dispatcher().closeIdleConnections());
     }
 }

@@ -35,7 +35,7 @@ final class ConnectionOpener {
 
     private final PoolContext context;
     private final DatabasePools database;
-    private final SiblingPools siblings;
+    private final OtherPools otherPools;
     private final PoolConnections connections;
     private final WaitQueue waiting;
     private final RefusedRoles refused;
@@ -49,14 +49,14 @@ final class ConnectionOpener {
     ConnectionOpener(
             PoolContext context,
             DatabasePools database,
-            SiblingPools siblings,
+            OtherPools otherPools,
             PoolConnections connections,
             WaitQueue waiting,
             RefusedRoles refused,
             ServerConnection.Listener listener) {
         this.context = context;
         this.database = database;
-        this.siblings = siblings;
+        this.otherPools = otherPools;
         this.connections = connections;
         this.waiting = waiting;
         this.refused = refused;
@@ -84,7 +84,7 @@ final class ConnectionOpener {
         boolean replacesOwn = !hasRoom(role, limit) && connections.dropLongestIdleOf(role);
         if (!takeRoom(session.status(), limit)) {
             if (!replacesOwn) {
-                siblings.askForRoom();
+                otherPools.askForRoom();
             }
             return false;
         }
@@ -124,7 +124,7 @@ final class ConnectionOpener {
             wanted--;
         }
         if (connecting == 0 && !hasRoom(role, limit)) {
-            siblings.askForRoom();
+            otherPools.askForRoom();
         }
     }
 

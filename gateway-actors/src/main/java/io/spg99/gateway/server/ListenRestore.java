@@ -9,7 +9,7 @@ import java.util.Set;
 final class ListenRestore {
 
     private final Set<PooledSession> sessions;
-    private final SiblingPools siblings;
+    private final OtherPools otherPools;
     private final Runnable serve;
 
     /** Sessions whose channels are being restored on a server connection. */
@@ -21,9 +21,9 @@ final class ListenRestore {
      * @param sessions a read-only view of the pool's sessions
      * @param serve    serves the pool's waiting sessions
      */
-    ListenRestore(Set<PooledSession> sessions, SiblingPools siblings, Runnable serve) {
+    ListenRestore(Set<PooledSession> sessions, OtherPools otherPools, Runnable serve) {
         this.sessions = sessions;
-        this.siblings = siblings;
+        this.otherPools = otherPools;
         this.serve = serve;
     }
 
@@ -34,7 +34,7 @@ final class ListenRestore {
 
     /** Whether only listeners may get a server connection now. */
     boolean holdsOtherSessions() {
-        return restoring > 0 || siblings.anyListenPending();
+        return restoring > 0 || otherPools.anyListenPending();
     }
 
     /** A writer is available again. */
@@ -68,7 +68,7 @@ final class ListenRestore {
         listenPending = restoring > 0
                 || sessions.stream().anyMatch(session -> session.status().listenPending());
         if (before && !listenPending) {
-            siblings.forEach(pool -> pool.dispatcher().serve());
+            otherPools.forEach(pool -> pool.dispatcher().serve());
         }
     }
 }

@@ -37,7 +37,7 @@ final class ServerPool implements LeaseHolder {
     /** Clients that were given this pool and have not disconnected, including those that have not joined yet. */
     private final AtomicInteger clients = new AtomicInteger();
 
-    private final SiblingPools siblings;
+    private final OtherPools otherPools;
     private final PoolTraffic traffic;
     private final PoolActivity activity;
     private final PoolLease lease;
@@ -54,13 +54,13 @@ final class ServerPool implements LeaseHolder {
         this.context = context;
         this.database = database;
         Set<PooledSession> view = Collections.unmodifiableSet(sessions);
-        siblings = new SiblingPools(database, this);
+        otherPools = new OtherPools(database, this);
         traffic = new PoolTraffic(context.databaseId(), context.gateway().pools());
         activity = new PoolActivity(context, this, view);
         lease = new PoolLease(context, this, activity);
         connections = new PoolConnections(database, () -> freeze().reportDraining());
         freeze = new PoolFreeze(context, this, connections, database.paused(), this::resumeSessions);
-        dispatcher = new ConnectionDispatcher(context, database, view, siblings, connections, lease, freeze);
+        dispatcher = new ConnectionDispatcher(context, database, view, otherPools, connections, lease, freeze);
         admin = new PoolAdmin(context, view, connections, lease, freeze, traffic, dispatcher);
     }
 
@@ -315,7 +315,7 @@ final class ServerPool implements LeaseHolder {
     }
 
     private void onTick(long nowNanos) {
-        siblings.onTick();
+        otherPools.onTick();
         dispatcher.listenRestore().updateIfPending();
         activity.updateQueued(dispatcher.queuedByLoad());
         activity.checkQuiet();

@@ -9,7 +9,7 @@ import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
-import io.spg99.nodes.safekeeper.serve.BackendMessages.Column;
+import io.spg99.nodes.safekeeper.serve.WalServerMessages.Column;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.tls.TlsIdentity;
@@ -240,7 +240,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         // Before the quorum position is known here: where a client may begin, and wait for it.
         values.add(Lsn.max(served.limit(peer), view.horizon()).toString());
         values.add(null);
-        BackendMessages.row(
+        WalServerMessages.row(
                 out,
                 List.of(
                         Column.text("systemid"),
@@ -264,7 +264,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             return;
         }
         ByteBuf out = context.alloc().buffer();
-        BackendMessages.row(out, List.of(Column.text(parameter)), List.of(value));
+        WalServerMessages.row(out, List.of(Column.text(parameter)), List.of(value));
         ServerMessages.commandComplete(out, "SHOW");
         reply(context, out);
     }
@@ -284,7 +284,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
                     .append("\tgeneration started\n");
         }
         ByteBuf out = context.alloc().buffer();
-        BackendMessages.row(
+        WalServerMessages.row(
                 out,
                 List.of(Column.text("filename"), Column.text("content")),
                 List.of("%08X.history".formatted(generation), content.toString()));
@@ -304,7 +304,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         quiet = false;
         LOG.debug(
                 "timeline={} sends WAL from {} of generation={}", served.base().timeline(), from, generation);
-        context.writeAndFlush(BackendMessages.copyBoth(context.alloc()));
+        context.writeAndFlush(WalServerMessages.copyBoth(context.alloc()));
         served.listen(wake);
         keepalives = context.executor()
                 .scheduleAtFixedRate(this::onTick, KEEPALIVE_MILLIS, KEEPALIVE_MILLIS, TimeUnit.MILLISECONDS);
@@ -327,7 +327,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             return;
         }
         if (quiet && !done && context.channel().isWritable()) {
-            context.writeAndFlush(BackendMessages.keepalive(context.alloc(), served.limit(peer)));
+            context.writeAndFlush(WalServerMessages.keepalive(context.alloc(), served.limit(peer)));
         }
         quiet = true;
         pump();
@@ -370,7 +370,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         Lsn end = current.end();
         if (current.isOver()) {
             done = true;
-            context.writeAndFlush(BackendMessages.copyDone(context.alloc()));
+            context.writeAndFlush(WalServerMessages.copyDone(context.alloc()));
             return false;
         }
         Lsn at = current.position();
@@ -378,11 +378,11 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
             return false;
         }
         int length = (int) Math.min(CHUNK, end.minus(at));
-        ByteBuf out = context.alloc().buffer(BackendMessages.WAL_HEADER + length);
+        ByteBuf out = context.alloc().buffer(WalServerMessages.WAL_HEADER + length);
         try {
-            int read = current.read(out.internalNioBuffer(BackendMessages.WAL_HEADER, length), end);
-            BackendMessages.walHeader(out, at, end, read);
-            out.writerIndex(BackendMessages.WAL_HEADER + read);
+            int read = current.read(out.internalNioBuffer(WalServerMessages.WAL_HEADER, length), end);
+            WalServerMessages.walHeader(out, at, end, read);
+            out.writerIndex(WalServerMessages.WAL_HEADER + read);
             quiet = false;
             context.write(out.retain());
         } finally {
@@ -395,7 +395,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         ServedTimeline served = timeline;
         ServedStream current = stream;
         if (feedback.replyRequested() && served != null && current != null && !done) {
-            context.writeAndFlush(BackendMessages.keepalive(context.alloc(), served.limit(peer)));
+            context.writeAndFlush(WalServerMessages.keepalive(context.alloc(), served.limit(peer)));
         }
     }
 
@@ -409,14 +409,14 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         ByteBuf out = context.alloc().buffer();
         if (done) {
             nextTerm(served.view(), current.generation())
-                    .ifPresent(next -> BackendMessages.row(
+                    .ifPresent(next -> WalServerMessages.row(
                             out,
                             List.of(Column.int8("next_tli"), Column.text("next_tli_startpos")),
                             List.of(
                                     Integer.toString(next.generation()),
                                     next.begin().toString())));
         } else {
-            context.write(BackendMessages.copyDone(context.alloc()));
+            context.write(WalServerMessages.copyDone(context.alloc()));
         }
         // Twice, as PostgreSQL does it: its own clients wait for the second.
         ServerMessages.commandComplete(out, "START_STREAMING");

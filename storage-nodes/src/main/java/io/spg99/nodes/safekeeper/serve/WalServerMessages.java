@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes the server's messages that are specific to replication. {@link ServerMessages} encodes the others. */
-final class BackendMessages {
+final class WalServerMessages {
 
     /** 'd', length, 'w', start, end and clock. */
     static final int WAL_HEADER = 1 + 4 + 1 + 8 + 8 + 8;
@@ -31,7 +31,7 @@ final class BackendMessages {
         }
     }
 
-    private BackendMessages() {}
+    private WalServerMessages() {}
 
     /** The result of a replication command: one row, in text form. */
     static void row(ByteBuf out, List<Column> columns, List<@Nullable String> values) {

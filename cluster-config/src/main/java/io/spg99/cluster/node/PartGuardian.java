@@ -32,7 +32,7 @@ import org.apache.pekko.remote.FailureDetectorRegistry;
  * the part ended                                    tells the listener, and ends
  * </pre>
  */
-final class PartMember extends AbstractBehavior<PartMember.Message> {
+final class PartGuardian extends AbstractBehavior<PartGuardian.Message> {
 
     /** Longer than downing takes, so that a short silence does not make the part leave a working cluster. */
     static final Duration LONELY_LIMIT = Duration.ofSeconds(4);
@@ -70,17 +70,18 @@ final class PartMember extends AbstractBehavior<PartMember.Message> {
      */
     static Behavior<Message> create(String name, Behavior<?> part, Listener listener) {
         return Behaviors.setup(
-                context -> Behaviors.withTimers(timers -> new PartMember(context, timers, name, part, listener)));
+                context -> Behaviors.withTimers(timers -> new PartGuardian(context, timers, name, part, listener)));
     }
 
-    private PartMember(
+    private PartGuardian(
             ActorContext<Message> context,
             TimerScheduler<Message> timers,
             String name,
             Behavior<?> part,
             Listener listener) {
         super(context);
-        context.setLoggerName(PartMember.class);
+        // The name is part of each log line, so it does not follow the name of the class.
+        context.setLoggerName("io.spg99.cluster.node.PartMember");
         this.name = name;
         this.timers = timers;
         this.listener = listener;

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 
 /** Polls a server for the tenant's running and executed statements, and cancels statements on request. */
-final class StatementMonitor {
+final class StatementPoller {
 
     /** A crash loses the statistics of the statements since the last poll. */
     private static final Duration POLL_INTERVAL = Duration.ofMinutes(1);
@@ -33,7 +33,7 @@ final class StatementMonitor {
     /** Whether a poll was requested since the last poll began. */
     private boolean pollRequested;
 
-    StatementMonitor(GenerationContext context, GenerationServer server) {
+    StatementPoller(GenerationContext context, GenerationServer server) {
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Machines and what is between them. Messages of actors are lost, delayed, doubled and overtaken; streams keep their order,
  * stall while the way is blocked, and break.
  */
-final class Network {
+final class SimNetwork {
 
     private record Way(String from, String to) {}
 
@@ -41,7 +41,7 @@ final class Network {
     private double doubling;
     private double lateness;
 
-    Network(Scheduler scheduler, Coverage coverage) {
+    SimNetwork(Scheduler scheduler, Coverage coverage) {
         this.scheduler = scheduler;
         this.coverage = coverage;
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  * The other pools of the same database, as one pool sees them. All share one limit of server connections, so a pool
  * whose sessions wait asks a pool that has more connections to close one.
  */
-final class SiblingPools {
+final class OtherPools {
 
     private final DatabasePools all;
     private final ServerPool self;
@@ -17,7 +17,7 @@ final class SiblingPools {
     /** This pool has asked another one since the last tick. */
     private boolean askedForRoom;
 
-    SiblingPools(DatabasePools all, ServerPool self) {
+    OtherPools(DatabasePools all, ServerPool self) {
         this.all = all;
         this.self = self;
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Slow
-class PartMemberTest {
+class PartGuardianTest {
 
     private static final Config WITHOUT_DOWNING = ConfigFactory.parseMap(Map.of(
             "pekko.cluster.downing-provider-class", "",
@@ -52,7 +52,7 @@ class PartMemberTest {
         public void heartbeat() {}
     }
 
-    private static final class NoListener implements PartMember.Listener {
+    private static final class NoListener implements PartGuardian.Listener {
 
         @Override
         public void joined() {}
@@ -69,7 +69,7 @@ class PartMemberTest {
         ActorSystem<?> compute = members.join(Role.COMPUTE, Behaviors.empty());
         ActorSystem<?> other = members.join(Role.GATEWAY, Behaviors.empty());
         ActorSystem<?> part =
-                members.join(Role.SAFEKEEPER, PartMember.create("sk1", Behaviors.empty(), new NoListener()));
+                members.join(Role.SAFEKEEPER, PartGuardian.create("sk1", Behaviors.empty(), new NoListener()));
         CompletableFuture<?> ended = part.getWhenTerminated().toCompletableFuture();
 
         report(other, compute);
@@ -77,7 +77,7 @@ class PartMemberTest {
                 .until(() -> !Cluster.get(part).state().getUnreachable().isEmpty());
 
         assertThrows(
-                TimeoutException.class, () -> ended.get(PartMember.LONELY_LIMIT.toSeconds() + 3, TimeUnit.SECONDS));
+                TimeoutException.class, () -> ended.get(PartGuardian.LONELY_LIMIT.toSeconds() + 3, TimeUnit.SECONDS));
         report(part, compute);
         assertDoesNotThrow(() -> ended.get(HANG_SECONDS, TimeUnit.SECONDS));
     }

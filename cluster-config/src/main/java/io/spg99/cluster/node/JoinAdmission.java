@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Makes other machines nodes of this platform: their roles alone decide what they are given. */
-final class Admission implements NodeAdmission {
+final class JoinAdmission implements NodeAdmission {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Admission.class);
+    // The name is part of each log line, so it does not follow the name of the class.
+    private static final Logger LOG = LoggerFactory.getLogger("io.spg99.cluster.node.Admission");
 
     private final PlatformPki authority;
     private final NodeSettings.Secrets secrets;
@@ -40,7 +41,7 @@ final class Admission implements NodeAdmission {
     private final Executor blocking;
     private final FollowedFiles<String> cas;
 
-    Admission(
+    JoinAdmission(
             PlatformPki authority,
             NodeSettings.Secrets secrets,
             MasterKeyFiles masterKey,

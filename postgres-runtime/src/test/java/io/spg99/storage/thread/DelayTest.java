@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.Limits;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class DelayTest {
@@ -92,5 +94,15 @@ class DelayTest {
         assertBroken(
                 SHORT.retry(() -> CompletableFuture.failedStage(broken), failure -> attempts.incrementAndGet() < 3));
         assertEquals(3, attempts.get());
+    }
+
+    @Test
+    void aDoubledPauseEndsAtTheLongest() {
+        assertEquals(
+                List.of(1L, 2L, 4L, 5L, 5L),
+                IntStream.of(1, 2, 3, 4, Integer.MAX_VALUE)
+                        .mapToObj(failures -> Delay.doubled(Duration.ofSeconds(1), Duration.ofSeconds(5), failures)
+                                .toSeconds())
+                        .toList());
     }
 }

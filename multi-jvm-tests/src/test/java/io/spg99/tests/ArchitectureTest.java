@@ -17,12 +17,14 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.database.Database;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
 
 /** Checks which module holds which package, the direction of dependencies, and what an actor may not do. */
 @AnalyzeClasses(packages = "io.spg99", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -86,7 +88,8 @@ class ArchitectureTest {
             new MavenModule(
                     "control-api",
                     "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog lifecycle.job lifecycle.diff"
-                            + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling lifecycle.follow",
+                            + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling lifecycle.follow"
+                            + " lifecycle.operation",
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "operations",
@@ -146,6 +149,29 @@ class ArchitectureTest {
             .should()
             .beFreeOfCycles()
             .ignoreDependency(DATABASE_ACTOR, ActorCode.DATABASE_PARTS);
+
+    @ArchTest
+    static final ArchRule operations_and_statements_do_not_know_http = noClasses()
+            .that()
+            .resideInAnyPackage("io.spg99.lifecycle.operation..", "io.spg99.lifecycle.sibling..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.spg99.lifecycle.http..", "org.apache.pekko.http..", "java.net.http..");
+
+    /** The API gives its operations and logs to the statements, so the rule above does not cover all of their code. */
+    @ArchTest
+    static final ArchRule nobody_builds_a_request_or_a_key_to_call_the_api = noClasses()
+            .that()
+            .resideInAPackage("io.spg99.lifecycle..")
+            .and()
+            .resideOutsideOfPackage("io.spg99.lifecycle.catalog")
+            .should()
+            .callCodeUnitWhere(DescribedPredicate.describe(
+                    "a factory of HttpRequest or ApiKey",
+                    call -> (call.getTargetOwner().isEquivalentTo(HttpRequest.class)
+                                    && call.getName().matches("create|[A-Z]+"))
+                            || (call.getTargetOwner().isEquivalentTo(ApiKey.class)
+                                    && call.getName().equals("<init>"))));
 
     /** The sub-packages of {@code lifecycle.database}. Each may use only those before it. */
     private static final List<String> DATABASE_LAYERS = List.of(

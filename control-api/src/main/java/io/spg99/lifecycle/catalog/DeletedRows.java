@@ -121,13 +121,11 @@ public final class DeletedRows {
 
     /** Returns the storage that a tenant's deleted databases take, without those whose purge has begun. */
     public CompletionStage<Long> keptBytes(String tenantId) {
-        return sql.transaction(connection -> query(
-                        connection,
-                        "SELECT coalesce(sum((view ->> 'storage_bytes')::bigint), 0) FROM catalog.database"
-                                + " WHERE tenant_id = ? AND name IS NULL AND view ->> 'purge_at' IS NOT NULL",
-                        row -> row.getLong(1),
-                        tenantId)
-                .getFirst());
+        return sql.one(
+                "SELECT coalesce(sum((view ->> 'storage_bytes')::bigint), 0) FROM catalog.database"
+                        + " WHERE tenant_id = ? AND name IS NULL AND view ->> 'purge_at' IS NOT NULL",
+                Queries.NUMBER,
+                tenantId);
     }
 
     /** Returns the hidden tenant with this name or ID whose database was deleted last. */

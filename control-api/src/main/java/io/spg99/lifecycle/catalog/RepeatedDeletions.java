@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.catalog;
 
-import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -24,10 +23,7 @@ public final class RepeatedDeletions {
 
     /** From now on, only its ID purges a database of the same name that was deleted before this one. */
     public CompletionStage<Done> beforePurge(String databaseId) {
-        return sql.transaction(connection -> {
-            beforePurge(connection, databaseId);
-            return Done.getInstance();
-        });
+        return sql.change(connection -> beforePurge(connection, databaseId));
     }
 
     static void beforePurge(Connection connection, String databaseId) throws SQLException {
@@ -43,32 +39,26 @@ public final class RepeatedDeletions {
 
     /** From now on, only its ID purges another deleted tenant of the same name. */
     public CompletionStage<Done> beforePurge(Tenant tenant) {
-        return sql.transaction(connection -> {
-            update(connection, """
+        return sql.update("""
                     INSERT INTO catalog.purge_needs_id
                     SELECT id, true FROM catalog.database WHERE name IS NULL AND spec ->> 'tenant' = ? AND tenant_id <> ?
                     FOR KEY SHARE ON CONFLICT (database_id) DO UPDATE SET whole_tenant = true""", tenant.name(), tenant.id());
-            return Done.getInstance();
-        });
     }
 
     /** Returns those of these deleted databases that a purge by name does not reach. */
     public CompletionStage<List<String>> purgeNeedsId(List<String> databaseIds) {
-        return sql.transaction(connection -> query(
-                connection,
+        return sql.query(
                 "SELECT database_id FROM catalog.purge_needs_id WHERE database_id = ANY (?)",
-                row -> row.getString(1),
-                connection.createArrayOf("text", databaseIds.toArray())));
+                Queries.TEXT,
+                databaseIds);
     }
 
     public CompletionStage<Boolean> purgeNeedsId(Tenant deleted) {
-        return sql.transaction(connection -> !query(
-                        connection,
-                        "SELECT FROM catalog.purge_needs_id JOIN catalog.database ON id = database_id"
-                                + " WHERE whole_tenant AND tenant_id = ? LIMIT 1",
-                        row -> true,
-                        deleted.id())
-                .isEmpty());
+        return sql.transaction(connection -> Queries.exists(
+                connection,
+                "SELECT FROM catalog.purge_needs_id JOIN catalog.database ON id = database_id"
+                        + " WHERE whole_tenant AND tenant_id = ? LIMIT 1",
+                deleted.id()));
     }
 
     /** The next deletion of an undeleted database is the last one of its name. */
@@ -78,11 +68,10 @@ public final class RepeatedDeletions {
 
     /** Returns the ID of the database that the first attempt of this {@code DROP DATABASE} has found. */
     public CompletionStage<String> beforeDrop(String requestId, String databaseId) {
-        return sql.transaction(connection -> query(connection, """
+        return sql.one("""
                 WITH old AS (DELETE FROM catalog.sql_drop WHERE request_id IN (
                     SELECT request_id FROM catalog.sql_drop WHERE begun_at < now() - interval '1 day' FOR UPDATE SKIP LOCKED))
                 INSERT INTO catalog.sql_drop VALUES (?, ?)
-                ON CONFLICT (request_id) DO UPDATE SET begun_at = now() RETURNING database_id""", row -> row.getString(1), requestId, databaseId)
-                .getFirst());
+                ON CONFLICT (request_id) DO UPDATE SET begun_at = now() RETURNING database_id""", Queries.TEXT, requestId, databaseId);
     }
 }

@@ -55,6 +55,10 @@ public final class SiblingRows {
             return row.spec();
         }
 
+        public Tenant tenant() {
+            return new Tenant(spec().tenantId(), spec().tenant(), spec().roleName(), row.deleting(), row.createdAt());
+        }
+
         public DatabaseView view() {
             return row.shown();
         }

@@ -113,7 +113,7 @@ final class AllDatabasesRoutes {
         List<CompletableFuture<DatabaseView>> views = new ArrayList<>();
         int asked = 0;
         for (DatabaseRow row : rows) {
-            DatabaseView known = DatabaseRoutes.view(row);
+            DatabaseView known = row.shown();
             if (!row.state().equals(Lifecycle.READY.word()) || asked == ASKED) {
                 views.add(CompletableFuture.completedFuture(known));
                 continue;

@@ -1,7 +1,9 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.Refused;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
@@ -28,12 +30,24 @@ final class ApiError extends RuntimeException {
         this.details = Map.copyOf(details);
     }
 
-    static ApiError badRequest(String message) {
-        return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of());
+    static ApiError of(Refused refused) {
+        BiFunction<StatusCode, String, ApiError> as =
+                (status, error) -> new ApiError(status, error, String.valueOf(refused.getMessage()), refused.details());
+        return switch (refused.kind()) {
+            case INVALID, INVALID_NAME, RESERVED_NAME, IS_TEMPLATE -> as.apply(StatusCodes.BAD_REQUEST, "BadRequest");
+            case FORBIDDEN -> as.apply(StatusCodes.FORBIDDEN, "Forbidden");
+            case NOT_FOUND -> as.apply(StatusCodes.NOT_FOUND, "NotFound");
+            case NAME_TAKEN, PROTECTED, IN_USE, CONFLICT -> as.apply(StatusCodes.CONFLICT, "Conflict");
+            case STALE -> as.apply(StatusCodes.PRECONDITION_FAILED, "PreconditionFailed");
+            case LIMIT -> as.apply(StatusCodes.CONFLICT, "LimitExceeded");
+            case TOO_MANY -> as.apply(StatusCodes.TOO_MANY_REQUESTS, "TooManyRequests");
+            case UNAVAILABLE -> as.apply(StatusCodes.SERVICE_UNAVAILABLE, "Unavailable");
+            case INTERNAL -> as.apply(StatusCodes.INTERNAL_SERVER_ERROR, "Internal");
+        };
     }
 
-    static ApiError badRequest(String message, Map<String, ?> details) {
-        return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, details);
+    static ApiError badRequest(String message) {
+        return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of());
     }
 
     /** @param field the part of the request that is wrong */
@@ -58,10 +72,6 @@ final class ApiError extends RuntimeException {
         return forbidden(
                 "the request does not come from the Console's own page: reload the Console, or use an API key",
                 Map.of());
-    }
-
-    static ApiError preconditionFailed(String message) {
-        return new ApiError(StatusCodes.PRECONDITION_FAILED, "PreconditionFailed", message, Map.of());
     }
 
     static ApiError notFound(String message) {
@@ -137,14 +147,6 @@ final class ApiError extends RuntimeException {
 
     static ApiError timeout(String message) {
         return new ApiError(StatusCodes.GATEWAY_TIMEOUT, "Timeout", message, Map.of());
-    }
-
-    static ApiError internal(String reference) {
-        return new ApiError(
-                StatusCodes.INTERNAL_SERVER_ERROR,
-                "Internal",
-                "internal error; give the operator this reference, which identifies it in the log: " + reference,
-                Map.of("reference", reference));
     }
 
     StatusCode status() {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.Refused;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Optional;
@@ -62,7 +63,7 @@ public final class ApiPort {
     private static BindException notBound(ApiSettings settings, Throwable failure) {
         BindException clear = new BindException("the HTTP API cannot listen on " + settings.host() + ":"
                 + settings.port() + ": choose another port, or stop what uses this one");
-        clear.initCause(HttpApi.cause(failure));
+        clear.initCause(Refused.cause(failure));
         return clear;
     }
 

@@ -2,11 +2,16 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.Target;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
+import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.RemoteAddress;
 
 /**
  * A request that has passed all general checks.
@@ -36,9 +41,23 @@ record ApiRequest(
         return caller.orElseThrow(() -> new IllegalStateException("route is open: it has no key"));
     }
 
+    Caller.Key asCaller() {
+        return new Caller.Key(key(), address(), AuditedRequest.of(http));
+    }
+
+    /** Returns the TCP peer. */
+    Optional<InetAddress> address() {
+        return http.getAttribute(AttributeKeys.remoteAddress).flatMap(RemoteAddress::getAddress);
+    }
+
+    /** Returns the database that the path names. */
+    Target target() {
+        return new Target(path("tenant"), path("database"));
+    }
+
     /** Returns true if the request uses a browser session instead of the key itself. */
     boolean fromConsole() {
-        return header("Authorization").isEmpty() && !RequestOrigin.isFromSql(http);
+        return header("Authorization").isEmpty();
     }
 
     Optional<String> header(String name) {

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.metrics.Meter;
+import io.spg99.lifecycle.operation.Sources;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -156,6 +157,10 @@ public record ApiServices(
                 nodes,
                 Meter.NONE,
                 Optional.empty());
+    }
+
+    Sources sources() {
+        return new Sources(catalog, histories);
     }
 
     /** Runs {@link Feature#require} with this platform's catalog and members. */

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.AuditEntry.Field;
+import io.spg99.lifecycle.operation.From;
 import io.spg99.settings.DatabaseSetting;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ final class AuditFields {
         List<Field> fields = new ArrayList<>();
         given.properties().forEach(field -> {
             String name = field.getKey();
-            if (accepted && name.equals(FromField.NAME) && field.getValue().isObject()) {
+            if (accepted && name.equals(From.NAME) && field.getValue().isObject()) {
                 field.getValue().properties().stream()
                         .filter(inner -> INNER_NAME.matcher(inner.getKey()).matches())
                         .forEach(inner -> fields.add(accepted(name + "." + inner.getKey(), inner.getValue())));

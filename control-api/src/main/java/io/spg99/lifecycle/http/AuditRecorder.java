@@ -48,11 +48,14 @@ final class AuditRecorder {
             // SQL and reads of credentials can be an application's regular traffic.
             boolean mayShare = route.isRaw() || route.method().equals(HttpMethods.GET);
             boolean routine = response.getAttribute(OperationLog.ROUTINE).isPresent();
-            return queue.add(entry, mayShare || routine)
-                    .toCompletableFuture()
-                    .completeOnTimeout(Done.getInstance(), STORE_WAIT.toMillis(), TimeUnit.MILLISECONDS)
-                    .thenApply(stored -> response);
+            return store(entry, mayShare || routine).thenApply(stored -> response);
         });
+    }
+
+    CompletionStage<Done> store(AuditEntry entry, boolean mayShare) {
+        return queue.add(entry, mayShare)
+                .toCompletableFuture()
+                .completeOnTimeout(Done.getInstance(), STORE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /** {@code /sql} is left out because it takes a database's password: it is a client connection by other means. */

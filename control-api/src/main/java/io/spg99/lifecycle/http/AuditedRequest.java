@@ -10,6 +10,8 @@ import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.operation.Audit;
 import io.spg99.lifecycle.sql.SqlCommands;
 import io.spg99.lifecycle.sql.SqlOutcome;
 import io.spg99.lifecycle.sql.SqlWork;
@@ -22,6 +24,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -36,7 +40,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * <p>People paste secrets into the wrong places. So a name is recorded only if the catalog has it, or if the request
  * was valid enough to give that name to something. No message of an error is recorded, because it may quote the request.
  */
-final class AuditedRequest {
+final class AuditedRequest implements Audit {
 
     private static final AttributeKey<AuditedRequest> KEY = AttributeKey.create("audit", AuditedRequest.class);
 
@@ -60,6 +64,7 @@ final class AuditedRequest {
     private volatile List<String> commands = List.of();
     private volatile Optional<String> scriptError = Optional.empty();
     private volatile boolean replayed;
+    private volatile List<Operation.Change> changes = List.of();
 
     AuditedRequest(AuditRows rows, Route route, HttpRequest http) {
         this.rows = rows;
@@ -99,11 +104,30 @@ final class AuditedRequest {
         return request;
     }
 
-    /** Notes the names of a deleted tenant or database, which the first look-up does not find. */
-    static void concerns(HttpRequest request, String tenantId, String tenant, Optional<String> database) {
-        request.getAttribute(KEY)
-                .ifPresent(audited -> audited.names =
-                        new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty()));
+    /** A request that is not recorded calls no operation, but may ask for a database as its caller. */
+    static Audit of(HttpRequest request) {
+        return request.getAttribute(KEY).<Audit>map(audited -> audited).orElse(Audit.NONE);
+    }
+
+    /** {@link AuditRecorder} writes the entry with the response, also for a request that reaches no operation. */
+    @Override
+    public <T> CompletionStage<T> record(Supplier<CompletionStage<T>> operation) {
+        return operation.get();
+    }
+
+    @Override
+    public void concerns(String tenantId, String tenant, Optional<String> database) {
+        names = new Names(Optional.of(tenantId), Optional.of(tenant), database, Optional.empty());
+    }
+
+    /** The addresses change first, and are listed last. */
+    @Override
+    public synchronized void changed(List<Operation.Change> settings) {
+        changes = Stream.concat(settings.stream(), changes.stream()).toList();
+    }
+
+    static List<Operation.Change> changes(HttpRequest request) {
+        return request.getAttribute(KEY).map(audited -> audited.changes).orElse(List.of());
     }
 
     /** Returns the names of the tenant and the database in the path, which may have their IDs. */
@@ -171,7 +195,7 @@ final class AuditedRequest {
                                 .map(AuditFields::clean),
                         target(accepted).map(AuditFields::clean),
                         fields,
-                        SettingChanges.of(response),
+                        changes,
                         failed ? AuditEntry.FAILED : accepted ? AuditEntry.OK : AuditEntry.REFUSED,
                         status,
                         error));

@@ -59,7 +59,7 @@ final class CatalogRequestServices implements RequestServices {
 
     @Override
     public CompletionStage<HttpResponse> perform(Route route, ApiRequest request) {
-        BranchKeyRules.checkFields(route, request);
+        KeyRights.checkFields(route, request);
         return idempotency.once(
                 request,
                 () -> route.handler().handle(request).thenApply(response -> {
@@ -72,6 +72,11 @@ final class CatalogRequestServices implements RequestServices {
     public CompletionStage<HttpResponse> audit(
             Route route, HttpRequest request, Function<HttpRequest, CompletionStage<HttpResponse>> answer) {
         return audit.record(route, request, answer);
+    }
+
+    /** Records the statements of SQL in the same logs. */
+    StatementLog statements() {
+        return new StatementLog(audit, operations);
     }
 
     @Override

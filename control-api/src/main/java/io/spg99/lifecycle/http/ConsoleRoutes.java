@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.operation.BranchKeyRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.operation.Refused;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -47,7 +48,7 @@ final class CredentialRoutes {
                 .thenCompose(shared -> shared
                         ? catalog.tenants().credentials(database.tenantId())
                         : catalog.branchPasswords().find(database))
-                .thenApply(credentials -> json(database, credentials.orElseThrow(DatabaseAnswers::notFound)));
+                .thenApply(credentials -> json(database, credentials.orElseThrow(Refused::noDatabase)));
     }
 
     /** A copy that SQL has made is a branch without a password. A branch that is gone must not count as such a copy. */
@@ -80,7 +81,7 @@ final class CredentialRoutes {
             }
             return catalog.branchPasswords()
                     .rotate(database)
-                    .thenApply(found -> answer(json(database, found.orElseThrow(DatabaseAnswers::notFound))));
+                    .thenApply(found -> answer(json(database, found.orElseThrow(Refused::noDatabase))));
         });
     }
 

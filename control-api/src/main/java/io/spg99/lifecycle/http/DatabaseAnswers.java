@@ -5,18 +5,18 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.operation.Applied;
+import io.spg99.lifecycle.operation.SettingsTag;
 import io.spg99.settings.DatabaseSetting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
-/** Turns the reply of a Database actor into a response. */
+/** Prints a database as the response to a request. */
 final class DatabaseAnswers {
 
     private final ApiServices services;
@@ -39,44 +39,23 @@ final class DatabaseAnswers {
         return json;
     }
 
-    static ApiError notFound() {
-        return ApiError.notFound("there is no such database in this tenant: GET …/dbs lists its databases");
+    CompletionStage<HttpResponse> of(StatusCode status, DatabaseReply reply) {
+        return Applied.of(catalog, reply).thenCompose(applied -> of(status, applied, Map.of()));
     }
 
-    CompletionStage<HttpResponse> of(StatusCode good, DatabaseReply reply) {
-        return of(good, reply, Map.of());
-    }
-
-    /**
-     * What was accepted is written to the catalog before the answer, so that a list asked for next shows it.
-     *
-     * @param more fields to add to those of the database
-     */
-    CompletionStage<HttpResponse> of(StatusCode good, DatabaseReply reply, Map<String, ?> more) {
-        return switch (reply) {
-            case DatabaseReply.Accepted accepted -> accepted(good, accepted, more);
-            case DatabaseReply.Described described -> described(good, described.view(), more);
-            case DatabaseReply.Conflict conflict ->
-                CompletableFuture.failedStage(ApiError.conflict(conflict.message()));
-            case DatabaseReply.NotFound none -> CompletableFuture.failedStage(notFound());
-            case DatabaseReply.Unavailable later ->
-                CompletableFuture.failedStage(ApiError.unavailable(later.message()));
-        };
-    }
-
-    private CompletionStage<HttpResponse> accepted(
-            StatusCode status, DatabaseReply.Accepted accepted, Map<String, ?> more) {
-        Optional<OperationLog.Begun> begun =
-                accepted.operation().map(operation -> new OperationLog.Begun(operation.id(), operation.losses()));
+    /** @param more fields to add to those of the database */
+    CompletionStage<HttpResponse> of(StatusCode status, Applied applied, Map<String, ?> more) {
         Map<String, Object> fields = new LinkedHashMap<>(more);
-        begun.ifPresent(operation -> {
+        applied.begun().ifPresent(operation -> {
             fields.put(OperationRoutes.FIELD, operation.id());
             fields.put("losses", operation.losses());
         });
-        return catalog.databases()
-                .project(accepted)
-                .thenCompose(done -> described(status, accepted.view(), fields))
-                .thenApply(response -> begun.map(operation -> response.addAttribute(OperationLog.BEGUN, operation))
+        return described(status, applied.view(), fields)
+                .thenApply(response -> applied.begun()
+                        .map(operation -> response.addAttribute(OperationLog.BEGUN, operation))
+                        .orElse(response))
+                .thenApply(response -> applied.source()
+                        .map(source -> response.addAttribute(OperationLog.FROM, source))
                         .orElse(response));
     }
 

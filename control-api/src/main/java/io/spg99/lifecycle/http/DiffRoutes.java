@@ -9,7 +9,6 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.diff.PgDump;
 import io.spg99.lifecycle.diff.SchemaDiff;
 import io.spg99.lifecycle.diff.SchemaDump;
-import io.spg99.lifecycle.http.DatabaseRoutes.Found;
 import io.spg99.lifecycle.job.GatewayTunnel;
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
@@ -17,6 +16,10 @@ import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.operation.BranchKeyRules;
+import io.spg99.lifecycle.operation.Checks;
+import io.spg99.lifecycle.operation.Found;
+import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import java.io.IOException;
@@ -83,7 +86,7 @@ final class DiffRoutes {
 
     DiffRoutes(ApiServices services, SqlRoutes sql, Config config) {
         this.catalog = services.catalog();
-        this.sources = new Sources(services);
+        this.sources = services.sources();
         this.sql = sql;
         this.jobs = new JobServices(services, sql, "spg99_diff");
         this.postgresHome = config.getString("spg99.compute.postgres.home");
@@ -137,7 +140,7 @@ final class DiffRoutes {
                     .thenApply(row -> row.orElseThrow(
                             () -> ApiError.notFound("this tenant has no database \"" + name + "\" to compare with")));
         }
-        Optional<String> parent = DatabaseRoutes.view(found.row()).history().parentId();
+        Optional<String> parent = found.row().shown().history().parentId();
         if (parent.isPresent()) {
             return catalog.databases()
                     .find(found.tenant().id(), parent.get())
@@ -162,7 +165,7 @@ final class DiffRoutes {
     }
 
     private CompletionStage<HttpResponse> compare(ApiRequest request, Tenant tenant, Side before, Side after) {
-        CompletableFuture<SchemaDiff> job = jobs.start(request, tenant, tunnel -> {
+        CompletableFuture<SchemaDiff> job = jobs.start(request.address(), tenant, tunnel -> {
             PgDump program = PgDump.find(postgresHome);
             return SchemaDiff.between(read(program, tunnel, before), read(program, tunnel, after));
         });
@@ -171,7 +174,7 @@ final class DiffRoutes {
                 .exceptionally(failure -> {
                     throw failure instanceof TimeoutException
                             ? ApiError.timeout("the schemas were not read within the time limit: try again")
-                            : JobServices.error(request, failure);
+                            : JobServices.error(failure);
                 })
                 .thenApply(diff -> Responses.json(StatusCodes.OK, answer(request, before, after, diff)));
     }

@@ -9,6 +9,8 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.operation.Applied;
+import io.spg99.lifecycle.operation.Refused;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
 import java.time.Instant;
@@ -86,7 +88,7 @@ final class DrainRecords {
         operationId.ifPresent(id -> json.put(OperationRoutes.FIELD, id));
         HttpResponse response = Responses.json(status, json);
         return operationId
-                .map(id -> response.addAttribute(OperationLog.BEGUN, new OperationLog.Begun(id, List.of())))
+                .map(id -> response.addAttribute(OperationLog.BEGUN, new Applied.Begun(id, List.of())))
                 .orElse(response);
     }
 
@@ -96,7 +98,7 @@ final class DrainRecords {
                 .exceptionally(failure -> {
                     LOG.warn(
                             "cannot record a drain, which goes on without its record: reason={}",
-                            HttpApi.cause(failure).toString());
+                            Refused.cause(failure).toString());
                     return Optional.empty();
                 });
     }

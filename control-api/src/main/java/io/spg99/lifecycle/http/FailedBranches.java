@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.operation.Refused;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** A branch can fail after its request was answered, and is then deleted. This tells a client that polls it why. */
 final class FailedBranches {
@@ -15,8 +15,7 @@ final class FailedBranches {
     static CompletionStage<HttpResponse> explain(
             Catalog catalog, ApiRequest request, CompletionStage<HttpResponse> answer) {
         return answer.exceptionallyCompose(failure -> {
-            if (!(HttpApi.cause(failure) instanceof ApiError error
-                    && error.status().equals(StatusCodes.NOT_FOUND))) {
+            if (!(Refused.cause(failure) instanceof Refused error && error.kind() == Refused.Kind.NOT_FOUND)) {
                 return CompletableFuture.failedStage(failure);
             }
             return TenantRoutes.find(catalog, request)
@@ -25,8 +24,9 @@ final class FailedBranches {
                                     tenant.id(),
                                     request.path("database"),
                                     !request.key().isBranchKey()))
-                    .thenCompose(reason -> CompletableFuture.failedStage(
-                            reason.map(ApiError::notFound).orElse(error)));
+                    .thenCompose(reason ->
+                            CompletableFuture.failedStage(reason.map(text -> Refused.of(Refused.Kind.NOT_FOUND, text))
+                                    .orElse(error)));
         });
     }
 }

@@ -3,17 +3,16 @@ package io.spg99.lifecycle.http;
 import static io.spg99.lifecycle.http.NodeRoutes.forOperators;
 
 import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.group.GroupView;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.group.Groups;
 import io.spg99.lifecycle.group.Mover;
 import io.spg99.lifecycle.group.Placement;
-import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +30,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 final class GroupRoutes {
 
     /** The field of a database, and of the requests that create and move one. */
-    static final String FIELD = "safekeeper_group";
+    static final String FIELD = NewDatabase.GROUP;
 
     private static final String GROUPS = "/v2/safekeeper-groups";
 
@@ -79,21 +78,7 @@ final class GroupRoutes {
                         .body(List.of(FIELD)));
     }
 
-    /** Gives a new database the group that the request names, or else the best one. */
-    CompletionStage<DatabaseSpec> place(ApiRequest request, DatabaseSpec spec) {
-        Optional<SafekeeperGroup> named = named(request);
-        if (named.isPresent() && request.key().scope() == Scope.TENANT) {
-            throw ApiError.forbidden(
-                    "this API key is limited to one tenant, so it cannot set \"" + FIELD
-                            + "\": use one with scope account",
-                    Map.of("scope", request.key().scope().word()));
-        }
-        return named.map(placement::require)
-                .orElseGet(placement::forNewDatabase)
-                .thenApply(group -> spec.withTimeline(spec.timeline().in(group).value()));
-    }
-
-    private static Optional<SafekeeperGroup> named(ApiRequest request) {
+    static Optional<SafekeeperGroup> named(ApiRequest request) {
         return request.body().value(FIELD, SafekeeperGroup::parse, SafekeeperGroup.RULE);
     }
 

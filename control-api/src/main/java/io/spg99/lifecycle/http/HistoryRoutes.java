@@ -1,20 +1,16 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.DatabaseRow;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
-import io.spg99.lifecycle.http.DatabaseRoutes.Found;
-import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.SlotView;
-import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.From;
+import io.spg99.lifecycle.operation.Sources;
+import io.spg99.lifecycle.operation.Use;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
@@ -23,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -46,14 +41,14 @@ final class HistoryRoutes {
     private final ApiServices services;
     private final Catalog catalog;
     private final Histories histories;
-    private final Sources sources;
+    private final DatabaseOperations operations;
     private final DatabaseAnswers answers;
 
-    HistoryRoutes(ApiServices services) {
+    HistoryRoutes(ApiServices services, DatabaseOperations operations) {
         this.services = services;
         this.catalog = services.catalog();
         this.histories = services.histories();
-        this.sources = new Sources(services);
+        this.operations = operations;
         this.answers = new DatabaseAnswers(services);
     }
 
@@ -65,9 +60,8 @@ final class HistoryRoutes {
                         .forBranchKeys()
                         .query(OPERATION),
                 Route.of(HttpMethods.POST, one + "/restore", this::restore)
-                        .forBranchKeys()
-                        .needs(Permission.CAN_DELETE)
-                        .body(List.of(AT, FromField.NAME)));
+                        .rightsOf(Use.RESTORE)
+                        .body(List.of(AT, From.NAME)));
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
@@ -114,42 +108,11 @@ final class HistoryRoutes {
     }
 
     private CompletionStage<HttpResponse> restore(ApiRequest request) {
-        Optional<Moment> at = FromField.moment(request.body(), AT);
-        Optional<FromField> from = FromField.read(request.body());
-        if (at.isPresent() == from.isPresent()) {
-            throw ApiError.badField(
-                    AT,
-                    "send either \"at\" to restore the database to a moment of its own history,"
-                            + " or \"from\" (which can contain \"at\") to reset it from another database");
-        }
-        return DatabaseRoutes.findEvenIfOutdated(catalog, request)
-                .thenCompose(found -> from.isPresent()
-                        ? catalog.keyBranches().reopening(found.id(), () -> reset(request.key(), found, from.get()))
-                        : replace(found, found.row(), at.orElseThrow(), AT, source -> new Copy(source, true)));
-    }
-
-    private CompletionStage<HttpResponse> reset(ApiKey key, Found found, FromField from) {
-        DatabaseView target = DatabaseRoutes.view(found.row());
-        CompletionStage<DatabaseRow> source = from.database().isPresent()
-                ? sources.named(found.tenant(), from)
-                : sources.parentOf(found.tenant(), target);
-        return source.thenCompose(row -> BranchKeyRules.forReset(catalog, key, found.row(), row, from)
-                .thenCompose(checked -> replace(found, row, checked.moment(), FromField.AT, checked::copyOf)));
-    }
-
-    private CompletionStage<HttpResponse> replace(
-            Found target, DatabaseRow from, Moment moment, String field, Function<Source, Copy> copyOf) {
-        Action action = from.spec().databaseId().equals(target.id()) ? Action.RESTORE : Action.RESET;
-        return sources.locate(action, from, moment, field).thenCompose(source -> {
-            Operation.From shown = Sources.shown(source, moment);
-            Copy copy = copyOf.apply(source);
-            return Checks.requireInCatalog(action, catalog, target.row())
-                    .thenCompose(complete -> PrepareField.requireSupport(services, copy))
-                    .thenCompose(supported -> catalog.refuseOlderPrograms())
-                    .thenCompose(done -> histories.restore(target.id(), copy))
-                    .thenCompose(reply ->
-                            answers.of(StatusCodes.ACCEPTED, reply, Map.of(AT, shown.at(), "at_lsn", shown.atLsn())))
-                    .thenApply(response -> response.addAttribute(OperationLog.FROM, shown));
+        DatabaseOperations.Restore restore = new DatabaseOperations.Restore(
+                request.target(), FromField.moment(request.body(), AT), FromField.read(request.body()));
+        return operations.restore(request.asCaller(), restore).thenCompose(applied -> {
+            Operation.From source = applied.source().orElseThrow();
+            return answers.of(StatusCodes.ACCEPTED, applied, Map.of(AT, source.at(), "at_lsn", source.atLsn()));
         });
     }
 }

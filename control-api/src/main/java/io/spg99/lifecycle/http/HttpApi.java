@@ -1,19 +1,18 @@
 package io.spg99.lifecycle.http;
 
 import com.typesafe.config.Config;
-import io.spg99.lifecycle.catalog.CatalogConflict;
-import io.spg99.lifecycle.catalog.CatalogLimit;
-import io.spg99.lifecycle.catalog.CatalogUnavailable;
-import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.group.Placement;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.KeptLimit;
+import io.spg99.lifecycle.operation.OperationServices;
+import io.spg99.lifecycle.operation.Refused;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -37,8 +36,6 @@ import org.apache.pekko.stream.SystemMaterializer;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.apache.pekko.util.ByteString;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * HTTP API v2: finds the {@link Route} of a request, checks what is the same for all of them (key, query, body), and turns
@@ -48,8 +45,6 @@ public final class HttpApi {
 
     /** No request of this API comes near it. */
     static final int MAX_BODY_BYTES = 64 * 1024;
-
-    private static final Logger LOG = LoggerFactory.getLogger(HttpApi.class);
 
     /** A body that is refused is read nevertheless, unless it has more than that. */
     private static final long MOST_REFUSED_BYTES = 64L << 20;
@@ -72,9 +67,27 @@ public final class HttpApi {
         this.requestServices = requestServices;
     }
 
+    /** @param applicationName of the sessions that the operations open */
+    static DatabaseOperations operations(
+            ApiServices services, ApiSettings settings, SqlRoutes sql, Config config, String applicationName) {
+        return new DatabaseOperations(new OperationServices(
+                services.catalog(),
+                services.databases(),
+                services.histories(),
+                services.secrets(),
+                new Placement(services.catalog().groups(), services.health().groups()),
+                new JobServices(services, sql, applicationName),
+                services.nodes()::membersWithout,
+                () -> services.nodes().all().size() == 1,
+                settings::initialValue,
+                KeptLimit.from(config),
+                settings.requestTimeout()));
+    }
+
     /** Those that {@code openapi.json} describes. */
     static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql, Config config) {
         EventStreams streams = new EventStreams(services.catalog());
+        DatabaseOperations operations = operations(services, settings, sql, config, "spg99_build_change");
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services::currentCa).routes(),
                         new ClusterRoutes(services.health()).routes(),
@@ -87,11 +100,11 @@ public final class HttpApi {
                         new MetricsRoutes(services).routes(),
                         new KeyRoutes(services, settings).routes(),
                         new RequiredScriptRoutes(services).routes(),
-                        new TenantRoutes(services, settings).routes(),
+                        new TenantRoutes(services, settings, operations).routes(),
                         new AllDatabasesRoutes(services).routes(),
-                        new DatabaseRoutes(services, settings, sql, KeptLimit.from(config)).routes(),
+                        new DatabaseRoutes(services, settings, operations).routes(),
                         new CredentialRoutes(services, settings).routes(),
-                        new HistoryRoutes(services).routes(),
+                        new HistoryRoutes(services, operations).routes(),
                         new RestorePointRoutes(services).routes(),
                         new ImportRoutes(services.catalog()).routes(),
                         new TableRestoreRoutes(services, sql).routes(),
@@ -108,7 +121,7 @@ public final class HttpApi {
                                 .routes(),
                         new GroupRoutes(services).routes(),
                         new RotationRoutes(services.rotation()).routes(),
-                        new TimelineRoutes(services, settings, sql).routes(),
+                        new TimelineRoutes(services, settings, operations).routes(),
                         new QueryRoutes(services).routes(),
                         new ProfileRoutes(config).routes(),
                         new SettingRoutes(settings).routes(),
@@ -137,16 +150,11 @@ public final class HttpApi {
                         new ConsoleRoutes(services).routes())
                 .flatMap(List::stream)
                 .toList();
-        RequestServices requests = new CatalogRequestServices(system, services);
-        SiblingApi.serve(
-                system,
-                services,
-                new SiblingApi(
-                        services,
-                        settings,
-                        requests,
-                        sql,
-                        KeptLimit.from(system.settings().config())));
+        CatalogRequestServices requests = new CatalogRequestServices(system, services);
+        new SiblingApi(
+                        operations(services, settings, sql, system.settings().config(), "spg99-sibling"),
+                        requests.statements())
+                .serve(system, services);
         return new HttpApi(system, settings, routes, requests);
     }
 
@@ -169,7 +177,7 @@ public final class HttpApi {
     }
 
     private CompletionStage<HttpResponse> handle(HttpRequest request) {
-        Function<Throwable, HttpResponse> toError = failure -> Responses.error(error(request, cause(failure)));
+        Function<Throwable, HttpResponse> toError = failure -> Responses.error(error(Refused.cause(failure)));
         Route route;
         try {
             route = route(request);
@@ -284,7 +292,8 @@ public final class HttpApi {
                 .withSizeLimit(maxBytes)
                 .toStrict(
                         BODY_TIMEOUT.plusSeconds(bytes / BODY_BYTES_PER_SECOND).toMillis(), maxBytes, materializer)
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(notRead(cause(failure), maxBytes)))
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedStage(notRead(Refused.cause(failure), maxBytes)))
                 .thenApply(HttpEntity.Strict::getData);
     }
 
@@ -301,43 +310,15 @@ public final class HttpApi {
         };
     }
 
-    static ApiError error(HttpRequest request, Throwable failure) {
-        return switch (failure) {
+    static ApiError error(Throwable failure) {
+        return switch (Refused.cause(failure)) {
             case ApiError error -> error;
-            case CatalogLimit limit -> ApiError.limitExceeded(String.valueOf(limit.getMessage()));
-            case CatalogConflict conflict -> ApiError.conflict(String.valueOf(conflict.getMessage()));
             case KeyRotation.Refused refused -> ApiError.conflict(String.valueOf(refused.getMessage()));
             case UnknownTimelines.Refused refused -> TimelineRoutes.error(refused);
-            case MasterKey.Unreadable unreadable ->
-                ApiError.conflict("this was stored under a master key that the platform no longer has: for a password,"
-                        + " run 'spg99 tenant rotate', or 'spg99 db rotate' for a branch");
-            case CatalogUnavailable unavailable -> {
-                LOG.warn("catalog unavailable: {} {}", request.method().value(), unavailable.getMessage());
-                yield ApiError.unavailable("the catalog is unavailable: try again in a moment");
-            }
             case IllegalUriException illegal ->
                 ApiError.badRequest(
                         "the path or query is malformed: " + illegal.info().summary());
-            case TimeoutException timeout ->
-                ApiError.unavailable("the request timed out: check whether it took effect before you retry");
-            default -> {
-                String reference = UUID.randomUUID().toString();
-                LOG.error(
-                        "request failed: method={} reference={}",
-                        request.method().value(),
-                        reference,
-                        failure);
-                yield ApiError.internal(reference);
-            }
+            default -> ApiError.of(Refused.from(failure));
         };
-    }
-
-    /** What is behind the wrappers of futures. */
-    static Throwable cause(Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return cause;
     }
 }

@@ -78,7 +78,7 @@ final class Idempotency {
         ApiKey key = request.key();
         return begin(handler)
                 .exceptionallyCompose(failure -> {
-                    ApiError error = HttpApi.error(request.http(), HttpApi.cause(failure));
+                    ApiError error = HttpApi.error(failure);
                     return error.status().intValue() < 500
                             ? CompletableFuture.completedStage(Responses.error(error))
                             : answers.forget(key, word).thenCompose(done -> CompletableFuture.failedStage(error));

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.operation.From;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -23,7 +24,7 @@ final class ImportField {
         Optional<String> source = body.object(NAME, List.of(SOURCE), "{\"source\": \"db.example.com:5432/shop\"}")
                 .map(fields -> fields.label(SOURCE)
                         .orElseThrow(() -> ApiError.badField(SOURCE, "field \"" + SOURCE + "\" is missing")));
-        if (source.isPresent() && body.has(FromField.NAME)) {
+        if (source.isPresent() && body.has(From.NAME)) {
             throw ApiError.badField(NAME, "an import fills an empty database: leave out \"from\" or \"import\"");
         }
         return source;

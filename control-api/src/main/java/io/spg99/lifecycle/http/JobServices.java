@@ -7,14 +7,18 @@ import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
+import io.spg99.lifecycle.operation.OwnerSessions;
+import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sql.SqlLogin;
+import java.net.InetAddress;
 import java.sql.SQLException;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** What the routes of schema diffs and table restores give to their jobs. */
-final class JobServices {
+/** Runs the jobs that need a session of a tenant's user, such as schema diffs and table restores. */
+final class JobServices implements OwnerSessions {
 
-    interface Work<T> {
+    interface TunnelWork<T> {
         T run(GatewayTunnel tunnel) throws Exception;
     }
 
@@ -36,29 +40,40 @@ final class JobServices {
                 sql.runner().system(), services.catalog(), services.databases(), services.secrets());
     }
 
+    @Override
+    public <T> CompletableFuture<T> run(
+            Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
+        return start(client, tenant, tunnel -> {
+            try (OwnerSession session = OwnerSession.open(tunnel, database)) {
+                return work.run(session);
+            }
+        });
+    }
+
     /**
      * Runs the work with the tenant's login and the caller's address. Completing the result ends the work.
      *
-     * @throws ApiError 429 if too many jobs wait
+     * @throws Refused if too many jobs wait
      */
-    <T> CompletableFuture<T> start(ApiRequest request, Tenant tenant, Work<T> work) {
+    <T> CompletableFuture<T> start(Optional<InetAddress> client, Tenant tenant, TunnelWork<T> work) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         CompletableFuture<T> result = jobs.submit(tenant.id(), () -> {
                     GatewayTunnel tunnel =
-                            new GatewayTunnel(sql.runner().system(), sql.runner(), login(request, tenant));
+                            new GatewayTunnel(sql.runner().system(), sql.runner(), login(client, tenant));
                     // An interrupt does not end a wait for a statement, but the end of its connection does.
                     ended.thenRun(tunnel::close);
                     return work.run(tunnel);
                 })
-                .orElseThrow(() -> ApiError.tooMany("too many requests of this kind are waiting: try again later"));
+                .orElseThrow(() -> Refused.of(
+                        Refused.Kind.TOO_MANY, "too many requests of this kind are waiting: try again later"));
         result.whenComplete((value, failure) -> ended.complete(true));
         return result;
     }
 
-    private SqlLogin login(ApiRequest request, Tenant tenant) throws InterruptedException {
+    private SqlLogin login(Optional<InetAddress> client, Tenant tenant) throws InterruptedException {
         Credentials owner = Jobs.await(services.catalog().tenants().credentials(tenant.id()))
-                .orElseThrow(DatabaseAnswers::notFound);
-        SqlLogin login = new SqlLogin(owner.pgUser(), owner.password(), "", sql.clientOption(request))
+                .orElseThrow(Refused::noDatabase);
+        SqlLogin login = new SqlLogin(owner.pgUser(), owner.password(), "", sql.clientOption(client))
                 .with("application_name", name);
         // What a job reads stays inside the platform, so the Gateway must not count it as egress.
         return services.apiMark()
@@ -66,12 +81,12 @@ final class JobServices {
                 .orElse(login);
     }
 
-    static ApiError error(ApiRequest request, Throwable failure) {
-        Throwable cause = HttpApi.cause(failure);
+    static ApiError error(Throwable failure) {
+        Throwable cause = Refused.cause(failure);
         return switch (cause) {
             case JobFailure known -> ApiError.conflict(String.valueOf(known.getMessage()));
             case SQLException refused -> ApiError.conflict(OwnerSession.reason(refused));
-            default -> HttpApi.error(request.http(), cause);
+            default -> HttpApi.error(cause);
         };
     }
 }

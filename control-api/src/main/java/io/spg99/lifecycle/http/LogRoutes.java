@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.compute.log.LogLine;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.LogRows;
+import io.spg99.lifecycle.operation.Found;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,7 +43,7 @@ final class LogRoutes {
     private static final Duration CHECK = Duration.ofSeconds(10);
 
     /** @param checkedAt when the database was last seen to be there */
-    private record Position(long last, DatabaseRoutes.Found database, String search, Instant checkedAt) {
+    private record Position(long last, Found database, String search, Instant checkedAt) {
 
         Position after(List<LogRows.Row> rows) {
             return new Position(rows.isEmpty() ? last : rows.getLast().id(), database, search, checkedAt);
@@ -93,7 +94,7 @@ final class LogRoutes {
     }
 
     private CompletionStage<HttpResponse> page(
-            ApiRequest request, DatabaseRoutes.Found database, Optional<Instant> since, long before, int limit) {
+            ApiRequest request, Found database, Optional<Instant> since, long before, int limit) {
         return catalog.logs()
                 .before(database.id(), before, since, search(request), limit)
                 .thenApply(rows ->
@@ -112,8 +113,7 @@ final class LogRoutes {
         return item;
     }
 
-    private CompletionStage<Position> begin(
-            ApiRequest request, DatabaseRoutes.Found database, Optional<Instant> since) {
+    private CompletionStage<Position> begin(ApiRequest request, Found database, Optional<Instant> since) {
         return EventRoutes.lastEvent(request)
                 .map(CompletableFuture::completedStage)
                 .orElseGet(() -> catalog.logs().last(database.id(), since))
@@ -140,7 +140,7 @@ final class LogRoutes {
         if (position.checkedAt().plus(CHECK).isAfter(now)) {
             return CompletableFuture.completedStage(Optional.of(position));
         }
-        DatabaseRoutes.Found database = position.database();
+        Found database = position.database();
         return catalog.databases()
                 .find(database.tenant().id(), database.id())
                 .thenApply(row -> row.map(there -> new Position(position.last(), database, position.search(), now)));

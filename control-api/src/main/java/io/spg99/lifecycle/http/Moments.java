@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.operation.Sources;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -10,8 +11,7 @@ import java.util.regex.Pattern;
 /** Reads the moment of a branch or a restore. */
 final class Moments {
 
-    static final String RULE = "must be a time like 2026-12-26 14:05 (UTC) or 2026-12-26T14:05:00+01:00,"
-            + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, the name of a restore point, or \"now\"";
+    static final String RULE = Sources.MOMENT_RULE;
 
     static final String NAME_RULE = "must begin with a letter, have at most 63 letters, digits, \"_\", \"-\" and \".\","
             + " and not read like a time, as \"now\" and \"yesterday\" do";

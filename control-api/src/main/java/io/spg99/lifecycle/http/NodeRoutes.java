@@ -11,6 +11,7 @@ import io.spg99.lifecycle.http.NodeAdmission.Applicant;
 import io.spg99.lifecycle.http.NodeAdmission.Papers;
 import io.spg99.lifecycle.http.NodeAdmission.UnusableRequest;
 import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.operation.Refused;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -207,7 +208,7 @@ final class NodeRoutes {
                     return admission.admit(applicant);
                 })
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
-                        HttpApi.cause(failure) instanceof UnusableRequest unusable
+                        Refused.cause(failure) instanceof UnusableRequest unusable
                                 ? ApiError.badField("requests", String.valueOf(unusable.getMessage()))
                                 : failure))
                 .thenCompose(papers -> tokens.use(token, wanted).thenApply(verdict -> {

@@ -2,8 +2,8 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.EventRows;
-import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.operation.Applied.Begun;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -26,8 +26,6 @@ final class OperationLog {
 
     /** The attribute of a response to a request that has begun a long operation. */
     static final AttributeKey<Begun> BEGUN = AttributeKey.create("operation", Begun.class);
-
-    record Begun(String id, List<Loss> losses) {}
 
     private final EventRows events;
     private final OperationIds names;
@@ -56,7 +54,7 @@ final class OperationLog {
         Optional<String> sent = request.body().shown("name");
         boolean aboutTenant = route.pattern().equals("/v2/tenants");
         Names found = AuditedRequest.names(request.http());
-        Operation operation = new Operation(
+        add(new Operation(
                 Instant.now(),
                 Operation.KIND,
                 name,
@@ -75,15 +73,18 @@ final class OperationLog {
                                 .or(() -> sent),
                 request.key().name(),
                 request.fromConsole() ? "console" : "api",
-                SettingChanges.of(response),
+                AuditedRequest.changes(request.http()),
                 response.getAttribute(FROM),
                 response.getAttribute(BEGUN).map(Begun::id),
-                response.getAttribute(BEGUN).map(Begun::losses).orElse(List.of()));
+                response.getAttribute(BEGUN).map(Begun::losses).orElse(List.of())));
+    }
+
+    void add(Operation operation) {
         events.add(operation).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.warn(
                         "cannot record an operation in the event log: operation={} reason={}",
-                        name,
+                        operation.operation(),
                         failure.toString());
             }
         });

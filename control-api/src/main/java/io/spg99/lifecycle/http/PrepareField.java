@@ -1,15 +1,9 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.gateway.wire.SqlText;
-import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.model.Copy;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.storage.history.Preparation;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /** The fields of {@code from} that ask for a masked or schema-only branch. */
 final class PrepareField {
@@ -51,26 +45,5 @@ final class PrepareField {
             }
             return script;
         });
-    }
-
-    /** Fails while the cluster has a node that would ignore the preparation. */
-    static CompletionStage<Void> requireSupport(ApiServices services, Copy copy) {
-        return copy.preparation().isPresent()
-                ? services.require(Feature.PREPARED_BRANCHES)
-                : CompletableFuture.completedStage(null);
-    }
-
-    /** A repeated PUT must not answer with the DSN of a branch that lacks the masking which it asks for. */
-    static void requireSame(DatabaseView existing, Preparation asked) {
-        Optional<PreparedView> has = existing.history().prepared();
-        PreparedView wanted = PreparedView.of(asked);
-        boolean hasRows =
-                wanted.schemaOnly() && has.filter(PreparedView::schemaOnly).isEmpty();
-        boolean hasOtherScript = wanted.prepareSha256().isPresent()
-                && !wanted.prepareSha256().equals(has.flatMap(PreparedView::prepareSha256));
-        if (hasRows || hasOtherScript) {
-            throw ApiError.conflict("\"" + existing.name() + "\" already exists, and was not prepared in this way: "
-                    + (has.isPresent() ? "reset it with the same \"from\", or delete it first" : "delete it first"));
-        }
     }
 }

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.apache.pekko.http.javadsl.model.AttributeKey;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -17,24 +16,13 @@ import org.apache.pekko.http.javadsl.model.RemoteAddress;
 /**
  * Where a request comes from.
  *
- * @param client       {@code sql} for a statement; otherwise what the caller says that it is: {@code api},
+ * @param client       what the caller says that it is: {@code api},
  *                     {@code console}, {@code cli} or {@code mcp}
  * @param address      the TCP peer
  * @param forwardedFor the client that a trusted proxy names. It never replaces the peer, because a proxy that does not
  *                     end TLS passes on whatever the client wrote.
  */
 record RequestOrigin(String client, Optional<String> address, Optional<String> forwardedFor) {
-
-    private static final AttributeKey<Boolean> SQL = AttributeKey.create("sql", Boolean.class);
-
-    /** Marks a request that stands for a statement. No client can set this mark. */
-    static HttpRequest fromSql(HttpRequest request) {
-        return request.addAttribute(SQL, true);
-    }
-
-    static boolean isFromSql(HttpRequest request) {
-        return request.getAttribute(SQL).isPresent();
-    }
 
     static RequestOrigin of(HttpRequest request, AddressRanges proxies) {
         Optional<InetAddress> peer =
@@ -48,9 +36,7 @@ record RequestOrigin(String client, Optional<String> address, Optional<String> f
     }
 
     private static String client(HttpRequest request) {
-        if (isFromSql(request)) {
-            return "sql";
-        }
+
         boolean hasSession = request.getHeader("Authorization").isEmpty()
                 && SessionCookie.read(request).isPresent();
         if (hasSession || request.getUri().getPathString().equals(ConsoleRoutes.SESSION)) {

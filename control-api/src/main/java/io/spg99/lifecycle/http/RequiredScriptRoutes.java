@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.Found;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,6 +66,6 @@ final class RequiredScriptRoutes {
     }
 
     private CompletionStage<String> databaseId(ApiRequest request) {
-        return DatabaseRoutes.find(catalog, request).thenApply(DatabaseRoutes.Found::id);
+        return DatabaseRoutes.find(catalog, request).thenApply(Found::id);
     }
 }

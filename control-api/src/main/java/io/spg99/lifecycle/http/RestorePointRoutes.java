@@ -9,6 +9,7 @@ import io.spg99.lifecycle.database.HistoryReply;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.RestorePointView;
+import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.preflight.Action;
 import java.time.Instant;
 import java.util.List;
@@ -32,7 +33,7 @@ final class RestorePointRoutes {
 
     RestorePointRoutes(ApiServices services) {
         this.services = services;
-        this.sources = new Sources(services);
+        this.sources = services.sources();
     }
 
     List<Route> routes() {

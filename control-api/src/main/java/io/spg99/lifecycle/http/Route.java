@@ -1,12 +1,14 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.Use;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethod;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
@@ -70,6 +72,13 @@ record Route(
 
     Route needs(Permission... permissions) {
         return new Route(method, pattern, access, Set.of(permissions), query, body, isRaw, mayBeEmpty, handler);
+    }
+
+    /** Takes the rights from the table of the operations. */
+    Route rightsOf(Use... uses) {
+        Route route = Stream.of(uses).allMatch(Use::admitsBranchKeys) ? forBranchKeys() : this;
+        return route.needs(
+                Stream.of(uses).flatMap(use -> use.permissions().stream()).toArray(Permission[]::new));
     }
 
     Route query(String... parameters) {

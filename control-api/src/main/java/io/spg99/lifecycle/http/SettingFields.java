@@ -1,117 +1,17 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.gateway.login.PoolMode;
-import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.catalog.Format;
-import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.lifecycle.model.DatabaseSpec;
-import io.spg99.lifecycle.model.DatabaseView;
-import io.spg99.lifecycle.model.IdleTimeout;
-import io.spg99.lifecycle.model.Profile;
-import io.spg99.lifecycle.model.Protection;
-import io.spg99.lifecycle.model.Retention;
-import io.spg99.lifecycle.model.StoredSettings;
-import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.Rule.Guard;
-import io.spg99.settings.Rule.Trait;
 import io.spg99.settings.ValueType;
 import java.time.Instant;
 import java.util.EnumMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/** Reads the settings that a request names, and checks them against their declarations. */
-record SettingFields(ApiServices services, ApiSettings platform) {
+/** Reads the settings that a request names. */
+final class SettingFields {
 
-    /** The settings of a new database. */
-    record Initial(Profile size, Tunables tunables, List<String> addresses) {
-
-        /** Describes an empty database with these settings and new IDs. */
-        DatabaseSpec spec(ApiServices services, Tenant tenant, String name) {
-            return new DatabaseSpec(
-                    services.secrets().id(),
-                    name,
-                    tenant.id(),
-                    tenant.name(),
-                    tenant.pgUser(),
-                    size,
-                    services.secrets().id(),
-                    tunables);
-        }
-    }
-
-    CompletionStage<Initial> forNew(ApiRequest request) {
-        return initial(request, read(request.body(), platform::initialValue), platform::initialValue);
-    }
-
-    CompletionStage<Initial> forBranch(ApiRequest request, DatabaseView parent) {
-        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
-        named.forEach((setting, value) -> requireParentsValue(setting, parent, value));
-        return services.catalog()
-                .allowedAddresses()
-                .of(parent.id())
-                .thenCompose(addresses -> initial(
-                        request,
-                        named,
-                        setting -> setting.is(Trait.INHERITED)
-                                ? StoredSettings.value(setting, parent, addresses)
-                                : platform.initialValue(setting)));
-    }
-
-    private CompletionStage<Initial> initial(
-            ApiRequest request, Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
-        named.forEach((setting, value) -> {
-            requireMayRaise(request.key(), setting, unnamed.apply(setting), value);
-            setting.guardAtCreation(value).ifPresent(guard -> require(request.key(), guard, setting.field()));
-        });
-        Map<DatabaseSetting, String> all = new EnumMap<>(named);
-        DatabaseSetting.ALL.forEach(setting -> all.computeIfAbsent(setting, unnamed));
-        Tunables blank = new Tunables(IdleTimeout.DEFAULT, false, Profile.L1, Profile.L1, PoolMode.TRANSACTION);
-        Sizing.Result sized = new Sizing(Profile.L1, Profile.L1, with(blank, all)).after(all);
-        List<String> addresses =
-                ValueType.Addresses.ranges(all.computeIfAbsent(DatabaseSetting.ALLOWED_ADDRESSES, unnamed));
-        Initial initial = new Initial(sized.size().orElseThrow(), sized.tunables(), addresses);
-        return requireFormats(named, unnamed).thenApply(done -> initial);
-    }
-
-    CompletionStage<Sizing.Result> forChange(ApiRequest request, DatabaseView view, List<String> addresses) {
-        Map<DatabaseSetting, String> named = read(request.body(), platform::initialValue);
-        Tunables tunables = withoutPassedExpiry(view, with(StoredSettings.tunables(view), named));
-        Sizing.Result sized = new Sizing(view.size(), view.targetProfile(), tunables).after(named);
-        named.forEach((setting, value) -> {
-            String before = StoredSettings.value(setting, view, addresses);
-            setting.obstacle(before, value).ifPresent(obstacle -> {
-                throw ApiError.badField(setting.field(), obstacle);
-            });
-            requireMayRaise(request.key(), setting, before, value);
-            setting.guard(before, value)
-                    .ifPresent(guard -> require(request.key(), guard, "this change of " + setting.field()));
-        });
-        return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
-                .thenApply(done -> sized);
-    }
-
-    /** Otherwise the request that ends a database's protection would also delete the database. */
-    private static Tunables withoutPassedExpiry(DatabaseView before, Tunables after) {
-        boolean passed =
-                after.retention().expiresAt().filter(Instant.now()::isAfter).isPresent();
-        return passed && Protection.isOn(before.more()) && !Protection.isOn(after.more())
-                ? after.with(new Retention(after.retention().history(), Optional.empty()))
-                : after;
-    }
-
-    /** Returns empty if the request leaves the addresses as they are. */
-    Optional<List<String>> addresses(ApiRequest request) {
-        return Optional.ofNullable(read(request.body(), platform::initialValue).get(DatabaseSetting.ALLOWED_ADDRESSES))
-                .map(ValueType.Addresses::ranges);
-    }
+    private SettingFields() {}
 
     /** @param reset gives the value of a setting that the body resets */
     static Map<DatabaseSetting, String> read(JsonBody body, Function<DatabaseSetting, String> reset) {
@@ -145,59 +45,5 @@ record SettingFields(ApiServices services, ApiSettings platform) {
                 yield body.scalar(field, text -> type.parse(text.strip()), "must be " + rule);
             }
         };
-    }
-
-    private static Tunables with(Tunables before, Map<DatabaseSetting, String> values) {
-        Tunables after = before;
-        for (Map.Entry<DatabaseSetting, String> entry : values.entrySet()) {
-            after = StoredSettings.with(after, entry.getKey(), entry.getValue());
-        }
-        return after;
-    }
-
-    private static void require(ApiKey key, Guard guard, String subject) {
-        KeyRights.require(key, Permission.parse(guard.permission()).orElseThrow(), subject + " " + guard.effect());
-    }
-
-    private static void requireParentsValue(DatabaseSetting setting, DatabaseView parent, String value) {
-        String inherited = StoredSettings.value(setting, parent, List.of());
-        if (setting.is(Trait.FIXED) && !inherited.equals(value)) {
-            throw ApiError.badField(
-                    setting.field(),
-                    "a branch has the %s of its parent, which is %s: leave out field \"%s\""
-                            .formatted(setting.field(), inherited, setting.field()));
-        }
-    }
-
-    private static void requireMayRaise(ApiKey key, DatabaseSetting setting, String before, String after) {
-        if (setting.is(Trait.TENANTS_ONLY_LOWER)
-                && key.tenantId().isPresent()
-                && setting.type().isLower(before, after)) {
-            throw ApiError.forbidden(
-                    "this API key can only lower field \"%s\", which is %s: ask the operator to raise it"
-                            .formatted(setting.field(), before),
-                    Map.of("scope", key.scope().word()));
-        }
-    }
-
-    /**
-     * Fails while a node is a member that would neither enforce nor keep one of the values.
-     *
-     * @param unnamed gives the value that a setting would have without the request; naming that value needs no format
-     */
-    private CompletionStage<Void> requireFormats(
-            Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
-        CompletionStage<Void> checked = CompletableFuture.completedStage(null);
-        for (DatabaseSetting setting : named.keySet()) {
-            Optional<Integer> format = setting.oldestFormat();
-            String value = named.get(setting);
-            if (format.isPresent()
-                    && !setting.defaultValue().equals(value)
-                    && !unnamed.apply(setting).equals(value)) {
-                checked = checked.thenCompose(
-                        done -> services.require(new Feature(setting.field(), Format.numbered(format.get()))));
-            }
-        }
-        return checked;
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlEgress;
 import io.spg99.lifecycle.sql.SqlLogin;
@@ -9,9 +10,11 @@ import io.spg99.lifecycle.sql.SqlRequest;
 import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
 import io.spg99.lifecycle.sql.SqlWork;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +28,6 @@ import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.RemoteAddress;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.headers.TimeoutAccess;
@@ -141,8 +143,8 @@ final class SqlRoutes {
                                 "header \"" + ConnectionString.HEADER
                                         + "\" is missing: send the database's DSN in it"))))
                 .exceptionallyCompose(failure -> refuse(request, failure))
-                .thenCompose(login -> run(request, login.with(clientOption(request)), SqlBody::work))
-                .exceptionally(failure -> Responses.error(HttpApi.error(request.http(), HttpApi.cause(failure))))
+                .thenCompose(login -> run(request, login.with(clientOption(request.address())), SqlBody::work))
+                .exceptionally(failure -> Responses.error(HttpApi.error(failure)))
                 .thenApply(response -> response.addHeaders(FOR_ANY_ORIGIN));
     }
 
@@ -162,18 +164,14 @@ final class SqlRoutes {
                                         Map.of(
                                                 "application_name",
                                                 request.fromConsole() ? "spg99_console" : "spg99_http"))
-                                .with(clientOption(request)))
-                        .orElseThrow(
-                                () -> ApiError.notFound("there is no such tenant: GET /v2/tenants lists the tenants")))
+                                .with(clientOption(request.address())))
+                        .orElseThrow(Refused::noTenant))
                 .exceptionallyCompose(failure -> refuse(request, failure));
     }
 
     /** Returns the startup option that names the request's client, so that the Gateway checks its address. */
-    Map<String, String> clientOption(ApiRequest request) {
-        return request.http()
-                .getAttribute(AttributeKeys.remoteAddress)
-                .flatMap(RemoteAddress::getAddress)
-                .flatMap(client -> services.apiMark().map(mark -> Map.of(mark.clientOption(client), "")))
+    Map<String, String> clientOption(Optional<InetAddress> address) {
+        return address.flatMap(client -> services.apiMark().map(mark -> Map.of(mark.clientOption(client), "")))
                 .orElse(Map.of());
     }
 
@@ -221,7 +219,7 @@ final class SqlRoutes {
                 .thenCompose(outcome -> admitted.get()
                         ? idempotency.settle(outcome, SqlResponses.of(outcome, settings))
                         : HttpApi.discard(http, materializer).thenApply(done -> SqlResponses.of(outcome, settings)))
-                .exceptionallyCompose(failure -> HttpApi.cause(failure) instanceof SqlIdempotency.Repeated repeated
+                .exceptionallyCompose(failure -> Refused.cause(failure) instanceof SqlIdempotency.Repeated repeated
                         ? chargeRepetition(request, egress).thenApply(charged -> repeated.response())
                         : CompletableFuture.failedStage(failure))
                 .thenApply(response -> gone.isDone() ? response : SqlResponses.counted(response, egress));
@@ -260,7 +258,7 @@ final class SqlRoutes {
                     return nothing;
                 })
                 .flatMapConcat(message -> message.asBinaryMessage().getStreamedData())
-                .via(runner.tunnel(clientOption(request)))
+                .via(runner.tunnel(clientOption(request.address())))
                 .map(BinaryMessage::create);
         return CompletableFuture.completedStage(upgrade.handleMessagesWith(messages));
     }

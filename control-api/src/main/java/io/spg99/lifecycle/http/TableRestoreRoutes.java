@@ -6,7 +6,6 @@ import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.TableRestore;
 import io.spg99.lifecycle.catalog.TableRestoreRows;
 import io.spg99.lifecycle.database.DatabaseReply;
-import io.spg99.lifecycle.http.DatabaseRoutes.Found;
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.lifecycle.job.TemporaryBranches;
@@ -15,6 +14,11 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PreparedView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.operation.Applied;
+import io.spg99.lifecycle.operation.Checks;
+import io.spg99.lifecycle.operation.Found;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.table.TableCopy;
@@ -55,7 +59,7 @@ final class TableRestoreRoutes {
     TableRestoreRoutes(ApiServices services, SqlRoutes sql) {
         this.services = services;
         this.rows = services.catalog().tableRestores();
-        this.sources = new Sources(services);
+        this.sources = services.sources();
         this.jobs = new JobServices(services, sql, "spg99_table_restore");
         this.system = sql.runner().system();
     }
@@ -80,7 +84,7 @@ final class TableRestoreRoutes {
             return sources.locate(Action.TABLE_RESTORE, found.row(), moment, AT)
                     .thenCompose(source -> start(request, found, source, copy)
                             .thenApply(begun -> Responses.json(StatusCodes.ACCEPTED, json(begun))
-                                    .addAttribute(OperationLog.BEGUN, new OperationLog.Begun(begun.id(), List.of()))
+                                    .addAttribute(OperationLog.BEGUN, new Applied.Begun(begun.id(), List.of()))
                                     .addAttribute(OperationLog.FROM, Sources.shown(source, moment))));
         });
     }
@@ -94,7 +98,7 @@ final class TableRestoreRoutes {
         TemporaryBranches.Branch branch = jobs.branches().plan(found.row(), source, TABLE);
         TableRestore begun = TableRestore.begun(services.secrets().id(), copy.table(), branch.name());
         return rows.write(found.id(), begun).thenApply(stored -> {
-            CompletableFuture<TableRestore> outcome = jobs.start(request, found.tenant(), tunnel -> {
+            CompletableFuture<TableRestore> outcome = jobs.start(request.address(), found.tenant(), tunnel -> {
                         try (branch) {
                             branch.create();
                             return TableCopy.run(
@@ -103,7 +107,7 @@ final class TableRestoreRoutes {
                     })
                     .orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
                     .thenApply(begun::completed)
-                    .exceptionally(failure -> failed(request, begun, HttpApi.cause(failure)));
+                    .exceptionally(failure -> failed(begun, Refused.cause(failure)));
             report(found.id(), begun, outcome);
             return begun;
         });
@@ -112,7 +116,7 @@ final class TableRestoreRoutes {
     /** While the job waited, its database may have been deleted, and another one may have taken the name. */
     private String presentName(Found found) throws InterruptedException {
         return Jobs.await(services.catalog().databases().find(found.tenant().id(), found.id()))
-                .orElseThrow(DatabaseAnswers::notFound)
+                .orElseThrow(Refused::noDatabase)
                 .spec()
                 .name();
     }
@@ -133,7 +137,7 @@ final class TableRestoreRoutes {
         return database.history().prepared().flatMap(PreparedView::requiredPrepareSha256);
     }
 
-    private static TableRestore failed(ApiRequest request, TableRestore begun, Throwable cause) {
+    private static TableRestore failed(TableRestore begun, Throwable cause) {
         return switch (cause) {
             case TableCopy.OutcomeUnknown lost ->
                 begun.ended(TableRestore.INTERRUPTED, String.valueOf(lost.getMessage()));
@@ -142,7 +146,7 @@ final class TableRestoreRoutes {
             default ->
                 begun.ended(
                         TableRestore.FAILED,
-                        String.valueOf(JobServices.error(request, cause).getMessage()));
+                        String.valueOf(JobServices.error(cause).getMessage()));
         };
     }
 

@@ -2,11 +2,14 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.NewDatabase;
+import io.spg99.lifecycle.operation.Rights;
+import io.spg99.lifecycle.operation.Target;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.wal.TimelineId;
@@ -27,11 +30,15 @@ final class TimelineRoutes {
     private final Catalog catalog;
     private final Optional<UnknownTimelines> timelines;
     private final DatabaseRoutes databases;
+    private final ApiSettings settings;
+    private final DatabaseOperations operations;
 
-    TimelineRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
+    TimelineRoutes(ApiServices services, ApiSettings settings, DatabaseOperations operations) {
+        this.settings = settings;
+        this.operations = operations;
         this.catalog = services.catalog();
         this.timelines = services.unknownTimelines();
-        this.databases = new DatabaseRoutes(services, settings, sql, new KeptLimit(Optional.empty()));
+        this.databases = new DatabaseRoutes(services, settings, operations);
     }
 
     List<Route> routes() {
@@ -73,7 +80,15 @@ final class TimelineRoutes {
         String name = request.body().name("name");
         return tenant(request.body().name("tenant"))
                 .thenCompose(tenant -> unknown.locate(id)
-                        .thenCompose(source -> databases.createFrom(request, tenant, name, new Copy(source, true))));
+                        .thenApply(source -> new NewDatabase(
+                                new Target(tenant.id(), name),
+                                SettingFields.read(request.body(), settings::initialValue),
+                                Optional.empty(),
+                                new NewDatabase.Adopted(new Copy(source, true)),
+                                false)))
+                .thenCompose(wanted -> operations
+                        .create(request.asCaller(), wanted)
+                        .thenCompose(created -> databases.answer(wanted, created)));
     }
 
     private CompletionStage<Tenant> tenant(String name) {
@@ -89,11 +104,9 @@ final class TimelineRoutes {
 
     /** Such a timeline can have any tenant's data. */
     private UnknownTimelines timelines(ApiRequest request) {
-        if (request.key().scope() != Scope.GLOBAL) {
-            throw ApiError.forbidden(
-                    "only a global API key can use timelines that no database has: use one with scope global",
-                    Map.of("scope", request.key().scope().word()));
-        }
+        Rights.requireGlobal(
+                request.asCaller(),
+                "only a global API key can use timelines that no database has: use one with scope global");
         return timelines.orElseThrow(() -> ApiError.conflict("this API runs without a node, so it has no bucket"));
     }
 

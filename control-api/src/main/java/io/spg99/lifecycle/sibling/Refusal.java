@@ -2,6 +2,14 @@ package io.spg99.lifecycle.sibling;
 
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Message;
+import io.spg99.lifecycle.job.OwnerSession;
+import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.operation.Refused;
+import java.sql.SQLException;
+import java.util.Objects;
+import java.util.function.Function;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /** The error that a statement gets. Tools recognize PostgreSQL's codes and words, so the factories keep them. */
 public final class Refusal extends RuntimeException {
@@ -35,12 +43,52 @@ public final class Refusal extends RuntimeException {
         return new Refusal(UNKNOWN_DATABASE, "database \"" + database + "\" does not exist", "");
     }
 
-    static Refusal duplicate(String database) {
-        return new Refusal(DUPLICATE, "database \"" + database + "\" already exists", "");
+    /** Returns the error that a session gets for the failure of any step. */
+    public static Refusal of(Throwable failure) {
+        return switch (Refused.cause(failure)) {
+            case Refusal refusal -> refusal;
+            case SQLException refused -> fromSibling(refused);
+            default -> inPostgresWords(Refused.from(failure));
+        };
     }
 
-    static Refusal inUse(String database, String hint) {
-        return new Refusal(IN_USE, "database \"" + database + "\" is being accessed by other users", hint);
+    private static Refusal inPostgresWords(Refused refused) {
+        Refused.Words words = refused.words();
+        String subject = words.subject();
+        Function<String, Refusal> as =
+                code -> new Refusal(code, String.valueOf(refused.getMessage()), words.detail(), words.hint());
+        return switch (refused.kind()) {
+            case INVALID -> as.apply(INVALID_VALUE);
+            case INVALID_NAME ->
+                new Refusal("42602", "invalid database name \"" + subject + "\"", "Here " + ObjectName.RULE + ".");
+            case RESERVED_NAME ->
+                new Refusal("42939", "database name \"" + subject + "\" is reserved", "Choose another name.");
+            case FORBIDDEN -> as.apply(DENIED);
+            case NOT_FOUND -> subject.isEmpty() ? as.apply(UNKNOWN_DATABASE) : unknown(subject);
+            case NAME_TAKEN -> new Refusal(DUPLICATE, "database \"" + subject + "\" already exists", "");
+            case PROTECTED -> denied(subject, words.detail(), words.hint());
+            case IS_TEMPLATE -> as.apply("42809");
+            case IN_USE -> as.apply(IN_USE);
+            case CONFLICT, STALE -> as.apply(WRONG_STATE);
+            case LIMIT -> as.apply(LIMIT_EXCEEDED);
+            case TOO_MANY, UNAVAILABLE -> as.apply(UNAVAILABLE);
+            case INTERNAL -> as.apply("XX000");
+        };
+    }
+
+    /** The session that asked stays open, so it must not get a code that makes its driver close it. */
+    private static Refusal fromSibling(SQLException refused) {
+        ServerErrorMessage sent = refused instanceof PSQLException known ? known.getServerErrorMessage() : null;
+        String code = Objects.requireNonNullElse(refused.getSQLState(), "08");
+        String hint = sent == null ? "" : Objects.requireNonNullElse(sent.getHint(), "");
+        String reason = OwnerSession.reason(refused);
+        return new Refusal(
+                code.startsWith("08") || code.startsWith("57") ? UNAVAILABLE : code,
+                reason,
+                sent == null ? "" : Objects.requireNonNullElse(sent.getDetail(), ""),
+                code.equals("42704") && reason.startsWith("role ")
+                        ? "Each database has roles of its own. Connect to the other database, and create the role there."
+                        : hint);
     }
 
     /** @param action such as "drop" */

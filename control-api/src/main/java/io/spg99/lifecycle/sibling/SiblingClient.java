@@ -8,6 +8,7 @@ import io.spg99.compute.sibling.SiblingService;
 import io.spg99.lifecycle.sibling.SiblingServer.Ask;
 import io.spg99.lifecycle.sibling.SiblingServer.Command;
 import io.spg99.lifecycle.sibling.SiblingServer.Reply;
+import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -122,8 +123,8 @@ public final class SiblingClient implements SiblingService {
     }
 
     private CompletionStage<SiblingAnswer> again(Attempt attempt) {
-        return SiblingContext.after(
-                PAUSE, () -> attempt.isOver() ? CompletableFuture.completedStage(unanswered(attempt)) : send(attempt));
+        return Delay.of(PAUSE)
+                .then(() -> attempt.isOver() ? CompletableFuture.completedStage(unanswered(attempt)) : send(attempt));
     }
 
     private static SiblingAnswer unanswered(Attempt attempt) {

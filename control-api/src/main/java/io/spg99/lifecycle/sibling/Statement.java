@@ -1,41 +1,85 @@
 package io.spg99.lifecycle.sibling;
 
+import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
-import io.spg99.lifecycle.catalog.SiblingRows.Entry;
-import io.spg99.lifecycle.catalog.Tenant;
-import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.operation.Applied;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.Change;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.NewDatabase;
+import io.spg99.lifecycle.operation.Target;
+import io.spg99.settings.DatabaseSetting;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
-import java.util.Set;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 
-/**
- * A request, together with the database whose session has made it.
- *
- * @param repeated whether another control node may have begun the same request, and may have completed it
- */
-record Statement(SiblingRequest request, Entry caller, boolean repeated) {
+/** Parses one request of a session into an operation, and prints that operation's result. */
+record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperations operations) {
 
-    String database() {
-        return request.database();
+    /** @throws Refusal if an option is invalid or unsupported */
+    CompletionStage<SiblingAnswer> run() {
+        Target target = new Target(caller.tenant().name(), request.database());
+        return switch (request.kind()) {
+            case CREATE -> done(operations.create(caller, newDatabase(target)));
+            case DROP ->
+                operations
+                        .delete(
+                                caller,
+                                new DatabaseOperations.Delete(
+                                        target, request.has("force"), false, request.has("if_exists")))
+                        .thenApply(this::dropped);
+            case RENAME ->
+                done(operations.rename(
+                        caller,
+                        new DatabaseOperations.Rename(
+                                target, request.option("to").orElseThrow())));
+            case ALTER -> {
+                DatabaseOptions options = DatabaseOptions.ofAlter(request);
+                yield done(operations.change(
+                        caller,
+                        new Change.Flags(
+                                target, options.isTemplate(), options.allowsConnections(), options.connectionLimit())));
+            }
+            case RUN ->
+                done(operations.change(
+                        caller,
+                        new Change.Statement(target, request.option("sql").orElseThrow())));
+            case DISCONNECT -> done(operations.change(caller, new Change.Disconnect(target)));
+            case LIST, OPEN -> throw new IllegalStateException("this request is no operation: kind=" + request.kind());
+        };
     }
 
-    /** Each database may do this, also one that may not reach its siblings. */
-    boolean setsOwnTemplateFlag() {
-        return request.kind() == SiblingRequest.Kind.ALTER
-                && database().equals(caller.spec().name())
-                && request.options().keySet().equals(Set.of("is_template"));
+    private NewDatabase newDatabase(Target target) {
+        DatabaseOptions options =
+                DatabaseOptions.ofCreate(request, caller.tenant().pgUser());
+        return new NewDatabase(
+                target,
+                options.locale()
+                        .map(locale -> Map.of(DatabaseSetting.LOCALE, locale))
+                        .orElse(Map.of()),
+                Optional.empty(),
+                new NewDatabase.Template(
+                        options.template(),
+                        options.isTemplate().orElse(false),
+                        options.allowsConnections().orElse(true)),
+                false);
     }
 
-    Tenant tenant() {
-        DatabaseSpec spec = caller.spec();
-        return new Tenant(
-                spec.tenantId(),
-                spec.tenant(),
-                spec.roleName(),
-                caller.row().deleting(),
-                caller.row().createdAt());
+    static CompletionStage<SiblingAnswer> done(CompletionStage<?> operation) {
+        return operation.thenApply(result -> SiblingAnswer.DONE);
     }
 
-    TenantApi.Audited audited(TenantApi.Action action, Map<String, ?> fields) {
-        return new TenantApi.Audited(action, "SQL in " + caller.spec().name(), tenant(), database(), fields);
+    private SiblingAnswer dropped(Optional<Applied> deleted) {
+        if (deleted.isEmpty() && caller.repeated()) {
+            return SiblingAnswer.DONE;
+        }
+        String outcome = deleted.map(applied -> applied.view()
+                        .history()
+                        .purgeAt()
+                        .map(time -> "can be undeleted until " + time.truncatedTo(ChronoUnit.SECONDS))
+                        .orElse("cannot be undeleted"))
+                .orElse("does not exist, skipping");
+        return SiblingAnswer.notice("database \"" + request.database() + "\" " + outcome, "");
     }
 }

@@ -15,6 +15,8 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.operation.SettingsTag;
+import io.spg99.lifecycle.operation.Sizing;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule;
 import java.io.IOException;

@@ -17,6 +17,7 @@ import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Retention;
+import io.spg99.lifecycle.operation.KeptLimit;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,17 +1,20 @@
 package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
-import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Target;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -50,10 +53,20 @@ class RenamesTest {
         return get(SERVICES.catalog().databases().find(tenant, name)).orElseThrow();
     }
 
-    private static void assertRefused(Class<?> kind, String words, DatabaseRow database, String name) {
-        CompletionStage<?> renamed = Renames.rename(SERVICES, database, name);
-        Throwable cause = HttpApi.cause(assertThrows(CompletionException.class, () -> get(renamed)));
-        assertInstanceOf(kind, cause);
+    private static CompletionStage<?> rename(DatabaseRow database, String name) {
+        Caller caller = new Caller.Key(
+                get(SERVICES.catalog().apiKeys().find(ROOT)).orElseThrow(), Optional.empty(), new CountingAudit());
+        return API.operations(SERVICES)
+                .rename(
+                        caller,
+                        new DatabaseOperations.Rename(
+                                new Target("acme", database.spec().databaseId()), name));
+    }
+
+    private static void assertRefused(Refused.Kind kind, String words, DatabaseRow database, String name) {
+        CompletionStage<?> renamed = rename(database, name);
+        Refused cause = Refused.from(assertThrows(CompletionException.class, () -> get(renamed)));
+        assertEquals(kind, cause.kind());
         assertTrue(String.valueOf(cause.getMessage()).contains(words), cause::toString);
     }
 
@@ -63,7 +76,7 @@ class RenamesTest {
         create("preview", "{\"from\":{\"database\":\"shop\"}}");
         ACTORS.postponedRenames.set(2);
 
-        get(Renames.rename(SERVICES, shop, "store"));
+        get(rename(shop, "store"));
 
         assertEquals(shop.spec().databaseId(), API.get(DBS + "/store").text("id"));
         assertEquals("store", API.get(DBS + "/store").text("name"));
@@ -81,14 +94,14 @@ class RenamesTest {
         DatabaseRow blog = create("blog", "{}");
         create("wiki", "{}");
 
-        assertRefused(CatalogConflict.class, "already exists", blog, "wiki");
-        assertRefused(CatalogConflict.class, "already exists", blog, "blog");
-        assertRefused(ApiError.class, "invalid", blog, "my blog");
-        assertRefused(ApiError.class, "reserved", blog, "spg99-agent");
+        assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "wiki");
+        assertRefused(Refused.Kind.NAME_TAKEN, "already exists", blog, "blog");
+        assertRefused(Refused.Kind.INVALID_NAME, "invalid", blog, "my blog");
+        assertRefused(Refused.Kind.RESERVED_NAME, "reserved", blog, "spg99-agent");
         FakeNodes nodes = (FakeNodes) SERVICES.nodes();
         nodes.withoutFormat7 = List.of("db2:7355");
         try {
-            assertRefused(CatalogConflict.class, "db2:7355", blog, "news");
+            assertRefused(Refused.Kind.CONFLICT, "db2:7355", blog, "news");
         } finally {
             nodes.withoutFormat7 = List.of();
         }
@@ -102,7 +115,7 @@ class RenamesTest {
         String id = draft.spec().databaseId();
         get(SERVICES.catalog().databases().rename(id, "draft", "final"));
 
-        assertRefused(CatalogConflict.class, "another request", draft, "other");
+        assertRefused(Refused.Kind.CONFLICT, "another request", draft, "other");
         get(new Reconciler(SERVICES.catalog(), ACTORS).run());
 
         assertEquals("final", ACTORS.spec(id).name());

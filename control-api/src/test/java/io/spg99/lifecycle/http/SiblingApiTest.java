@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,9 +14,10 @@ import io.spg99.lifecycle.sibling.SiblingStatements;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -39,11 +41,7 @@ class SiblingApiTest {
     /** Each call acts as another control node, which knows nothing of earlier requests. */
     private SiblingAnswer answer(SiblingRequest request, boolean enabled, boolean repeated) {
         SiblingApi shared = new SiblingApi(
-                services,
-                TestApi.SETTINGS,
-                new CatalogRequestServices(api.kit().system(), services),
-                SqlRoutes.with(api.kit().system(), services),
-                new KeptLimit(Optional.empty()));
+                api.operations(services), new CatalogRequestServices(api.kit().system(), services).statements());
         return new SiblingStatements(
                         new SiblingContext(services.catalog(), services.databases(), shared, () -> true, enabled))
                 .answer(request, repeated)
@@ -114,6 +112,50 @@ class SiblingApiTest {
                     "Database \"shop\" is protected.",
                     answer(request, true, false).message().orElseThrow().detail());
         }
+    }
+
+    @Test
+    void givenABranchKeysTemplate1OfAnEarlierRelease_whenSqlCreatesADatabase_thenThatIsEmpty() {
+        String key = api.post("/v2/keys", "{\"name\":\"ci\",\"tenant\":\"acme\",\"database\":\"app\"}")
+                .text("secret");
+        String branch = api.with(key)
+                .post("/v2/tenants/acme/dbs", "{\"name\":\"ci\",\"from\":{\"database\":\"app\"}}")
+                .text("id");
+        services.catalog()
+                .databases()
+                .rename(branch, "ci", "template1")
+                .toCompletableFuture()
+                .join();
+
+        assertEquals("ok", state(request("1", Kind.CREATE, "payroll"), true, false));
+        assertTrue(api.get("/v2/tenants/acme/dbs/payroll").json().path("parent").isNull());
+    }
+
+    @Test
+    void givenStatements_whenTheyAreAcceptedOrRefusedAtAnyStep_thenEachHasOneEntryInTheAuditLog() {
+        assertEquals("ok", state(request("1", Kind.CREATE, "second"), true, false));
+        assertEquals("42P04", state(request("2", Kind.CREATE, "second"), true, false));
+        assertEquals(
+                "0A000",
+                state(new SiblingRequest("3", app, Kind.CREATE, "third", Map.of("encoding", "latin1")), true, false));
+        assertEquals("42501", state(request("4", Kind.DROP, "app"), true, false));
+
+        await().untilAsserted(() -> assertEquals(
+                List.of(
+                        "createDatabase second 201 ok",
+                        "createDatabase second 409 refused",
+                        "createDatabase third 400 refused",
+                        "deleteDatabase app 403 refused"),
+                api.get("/v2/audit?tenant=acme")
+                        .json()
+                        .path("items")
+                        .valueStream()
+                        .filter(entry -> entry.path("client").asText().equals("sql"))
+                        .map(entry -> Stream.of("action", "database", "status", "result")
+                                .map(field -> entry.path(field).asText())
+                                .collect(Collectors.joining(" ")))
+                        .sorted()
+                        .toList()));
     }
 
     @Test

@@ -9,6 +9,8 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Sizing;
 import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -79,7 +81,7 @@ class SizingTest {
                     """)
     void whatContradictsAChosenLimitIsRefused(String database, String request, String reason) {
         String message = String.valueOf(
-                assertThrows(ApiError.class, () -> after(database, request)).getMessage());
+                assertThrows(Refused.class, () -> after(database, request)).getMessage());
         assertTrue(message.contains(reason), message);
     }
 

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.operation.DatabaseOperations;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -58,6 +59,16 @@ record TestApi(ActorTestKit kit, ApiPort port, HttpClient client, String key) im
                 .toCompletableFuture()
                 .join();
         return new TestApi(kit, port, HttpClient.newHttpClient(), key);
+    }
+
+    /** Returns the operations as another control node has them. */
+    DatabaseOperations operations(ApiServices services) {
+        return HttpApi.operations(
+                services,
+                SETTINGS,
+                SqlRoutes.with(kit.system(), services),
+                kit.system().settings().config(),
+                "test");
     }
 
     /** The same API with another key. */

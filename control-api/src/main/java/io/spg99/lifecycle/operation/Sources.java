@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
@@ -21,53 +21,49 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Finds the database and the moment that a branch or a restore is made from. */
-final class Sources {
+public record Sources(Catalog catalog, Histories histories) {
 
-    private final Catalog catalog;
-    private final Histories histories;
-
-    Sources(ApiServices services) {
-        this.catalog = services.catalog();
-        this.histories = services.histories();
-    }
+    /** Follows the name of a field that takes a moment. */
+    public static final String MOMENT_RULE = "must be a time like 2026-12-26 14:05 (UTC) or 2026-12-26T14:05:00+01:00,"
+            + " how long ago like \"10 minutes ago\", an LSN like 0/16B3748, the name of a restore point, or \"now\"";
 
     /** Returns the database that {@code from} names. */
-    CompletionStage<DatabaseRow> named(Tenant tenant, FromField from) {
+    CompletionStage<DatabaseRow> named(Tenant tenant, From from) {
         String name = from.databaseIn(tenant);
         return catalog.databases()
                 .find(tenant.id(), name)
-                .thenApply(row -> row.orElseThrow(() -> ApiError.notFound("the database \"" + name
+                .thenApply(row -> row.orElseThrow(() -> Refused.notFound("the database \"" + name
                         + "\" that \"from\" names does not exist in this tenant: GET …/dbs lists its databases")));
     }
 
     /** Returns the parent of a branch. A later database with the parent's name is not the parent. */
     CompletionStage<DatabaseRow> parentOf(Tenant tenant, DatabaseView branch) {
         HistoryView history = branch.history();
-        String advice = ": name the database to copy in \"" + FromField.DATABASE + "\"";
+        String advice = ": name the database to copy in \"" + From.DATABASE + "\"";
         String id = history.parentId()
                 .orElseThrow(() ->
-                        ApiError.conflict("\"" + branch.name() + "\" is not a branch, so it has no parent" + advice));
+                        Refused.conflict("\"" + branch.name() + "\" is not a branch, so it has no parent" + advice));
         return catalog.databases()
                 .find(tenant.id(), id)
                 .thenApply(row -> row.filter(found -> found.spec().databaseId().equals(id))
-                        .orElseThrow(() -> ApiError.conflict("the parent \""
+                        .orElseThrow(() -> Refused.conflict("the parent \""
                                 + history.parent().orElse(id) + "\" of this branch was deleted" + advice)));
     }
 
     /** Returns the id of the database with this name or id. If there is none, it returns the name. */
-    CompletionStage<String> idOrName(Tenant tenant, String nameOrId) {
+    public CompletionStage<String> idOrName(Tenant tenant, String nameOrId) {
         return catalog.databases()
                 .find(tenant.id(), nameOrId)
                 .thenApply(row -> row.map(found -> found.spec().databaseId()).orElse(nameOrId));
     }
 
     /** Fails with a conflict unless {@code from} names the parent of {@code existing}, which may have been deleted. */
-    CompletionStage<Void> requireParent(Tenant tenant, DatabaseView existing, FromField from) {
-        from.preparation().ifPresent(asked -> PrepareField.requireSame(existing, asked));
+    CompletionStage<Void> requireParent(Tenant tenant, DatabaseView existing, From from) {
+        from.requireSamePreparation(existing);
         HistoryView history = existing.history();
         return idOrName(tenant, from.databaseIn(tenant)).thenApply(Optional::of).thenAccept(wanted -> {
             if (!wanted.equals(history.parentId()) && !wanted.equals(history.parent())) {
-                throw ApiError.conflict("\"" + existing.name() + "\" already exists, and is "
+                throw Refused.conflict("\"" + existing.name() + "\" already exists, and is "
                         + history.parent()
                                 .map(parent -> "a branch of another database (\"" + parent + "\")")
                                 .orElse("not a branch")
@@ -81,7 +77,7 @@ final class Sources {
      *
      * @param field the field of the request that has the moment
      */
-    CompletionStage<Source> locate(Action action, DatabaseRow database, Moment moment, String field) {
+    public CompletionStage<Source> locate(Action action, DatabaseRow database, Moment moment, String field) {
         return Checks.requireInCatalog(action, catalog, database)
                 .thenCompose(complete -> histories.locate(database.spec().databaseId(), moment))
                 .thenApply(reply -> ignoresName(reply, moment) ? new HistoryReply.NoSuchPoint() : reply)
@@ -93,14 +89,9 @@ final class Sources {
                         yield CompletableFuture.completedStage(located.source());
                     }
                     case HistoryReply.Outside window ->
-                        CompletableFuture.failedStage(outside(DatabaseRoutes.view(database), moment, field, window));
+                        CompletableFuture.failedStage(outside(database.shown(), moment, field, window));
                     default -> CompletableFuture.failedStage(refusal(database, reply));
                 });
-    }
-
-    /** Returns the moment that {@code CREATE DATABASE} copies from its template. */
-    CompletionStage<Source> template(DatabaseRow database) {
-        return locate(Action.BRANCH, database, Moment.NOW, FromField.AT);
     }
 
     /** The actor of an earlier release takes a moment with a name for the present. */
@@ -110,23 +101,23 @@ final class Sources {
                 && located.source().pointLsn().isEmpty();
     }
 
-    private static ApiError noSuchPoint(DatabaseRow database, Moment moment, String field) {
-        return ApiError.badField(
+    private static Refused noSuchPoint(DatabaseRow database, Moment moment, String field) {
+        return Refused.badField(
                 field,
                 "\"%s\" has no restore point \"%s\": field \"%s\" %s"
-                        .formatted(database.spec().name(), moment.point().orElse(""), field, Moments.RULE));
+                        .formatted(database.spec().name(), moment.point().orElse(""), field, MOMENT_RULE));
     }
 
     /** Returns the error for a reply that lacks what was asked for. */
-    static RuntimeException refusal(DatabaseRow database, HistoryReply reply) {
+    public static RuntimeException refusal(DatabaseRow database, HistoryReply reply) {
         String name = database.spec().name();
         return switch (reply) {
-            case HistoryReply.Conflict conflict -> ApiError.conflict(conflict.message());
-            case HistoryReply.Unavailable later -> ApiError.unavailable(later.message());
+            case HistoryReply.Conflict conflict -> Refused.conflict(conflict.message());
+            case HistoryReply.Unavailable later -> Refused.unavailable(later.message());
             case HistoryReply.NotFound none ->
                 database.view().isEmpty() && !database.deleting()
-                        ? ApiError.unavailable("\"" + name + "\" is still being created: try again in a moment")
-                        : ApiError.notFound("the database \"" + name + "\" was deleted: GET …/dbs lists the others");
+                        ? Refused.unavailable("\"" + name + "\" is still being created: try again in a moment")
+                        : Refused.notFound("the database \"" + name + "\" was deleted: GET …/dbs lists the others");
             default ->
                 new IllegalStateException("unexpected reply about a history: reply="
                         + reply.getClass().getSimpleName());
@@ -134,19 +125,19 @@ final class Sources {
     }
 
     /** Returns the moment as answers and the event log show it. */
-    static Operation.From shown(Source source, Moment moment) {
+    public static Operation.From shown(Source source, Moment moment) {
         return new Operation.From(
                 source.databaseName(),
                 source.at(),
                 moment.lsn().or(source::pointLsn).map(Lsn::toString));
     }
 
-    private static ApiError outside(DatabaseView database, Moment moment, String field, HistoryReply.Outside window) {
+    private static Refused outside(DatabaseView database, Moment moment, String field, HistoryReply.Outside window) {
         String asked = moment.time()
                 .map(Instant::toString)
                 .or(() -> moment.lsn().map(lsn -> "LSN " + lsn))
                 .orElse("now");
-        return ApiError.badRequest(
+        return Refused.badRequest(
                 "%s is outside the history of \"%s\", which reaches from %s (LSN %s) to %s (LSN %s): %s"
                         .formatted(
                                 asked,

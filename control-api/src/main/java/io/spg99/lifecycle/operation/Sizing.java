@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import static io.spg99.settings.DatabaseSetting.AUTOSCALE;
 import static io.spg99.settings.DatabaseSetting.MAX_PROFILE;
@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * @param size   the profile that a user last asked for
  * @param target the profile that the database has or is getting; the autoscaler may have chosen it
  */
-record Sizing(Profile size, Profile target, Tunables tunables) {
+public record Sizing(Profile size, Profile target, Tunables tunables) {
 
     /** @param size the size to bring the database to; empty if it stays as it is */
-    record Result(Optional<Profile> size, Tunables tunables) {}
+    public record Result(Optional<Profile> size, Tunables tunables) {}
 
-    /** @throws ApiError 400 if size and limits contradict each other */
-    Result after(Map<DatabaseSetting, String> request) {
+    /** @throws Refused if size and limits contradict each other */
+    public Result after(Map<DatabaseSetting, String> request) {
         if (Stream.of(SIZE, AUTOSCALE, MIN_PROFILE, MAX_PROFILE).noneMatch(request::containsKey)) {
             return new Result(Optional.empty(), tunables);
         }
@@ -39,7 +39,7 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
         Profile lowest = min.orElse(Profile.L1);
         Profile highest = max.orElse(Profile.L5);
         if (lowest.compareTo(highest) > 0) {
-            throw ApiError.badField(
+            throw Refused.badField(
                     request.containsKey(MIN_PROFILE) ? "min_profile" : "max_profile",
                     "min_profile %s is larger than max_profile %s: change one of them".formatted(lowest, highest));
         }
@@ -86,7 +86,7 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
             return size;
         }
         if (target.compareTo(highest) > 0 && !namesMax) {
-            throw ApiError.badField(
+            throw Refused.badField(
                     "max_profile",
                     "autoscaling would shrink the database from %s to its max_profile %s: set max_profile or size too"
                             .formatted(target, highest));
@@ -94,8 +94,8 @@ record Sizing(Profile size, Profile target, Tunables tunables) {
         return larger(lowest, smaller(target, highest));
     }
 
-    private static ApiError outside(Profile wanted, String where, String advice) {
-        return ApiError.badField("size", "size %s is %s: %s, or turn autoscaling off".formatted(wanted, where, advice));
+    private static Refused outside(Profile wanted, String where, String advice) {
+        return Refused.badField("size", "size %s is %s: %s, or turn autoscaling off".formatted(wanted, where, advice));
     }
 
     /** Returns empty if the limit follows the size, as it does again after a request has reset it. */

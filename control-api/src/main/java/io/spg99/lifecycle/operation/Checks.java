@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -17,19 +17,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
-/** Asks {@link Preflight}, and turns an obstacle into the API's error. */
-final class Checks {
+/** Asks {@link Preflight}, and turns an obstacle into a refusal. */
+public final class Checks {
 
     private Checks() {}
 
-    static void require(Action action, List<? extends Fact> facts) {
+    public static void require(Action action, List<? extends Fact> facts) {
         Preflight.check(action, facts).obstacle().ifPresent(obstacle -> {
             throw error(obstacle);
         });
     }
 
     /** Returns the facts about the rights that only some requests of a route need. */
-    static List<Fact> ofKey(ApiKey key) {
+    public static List<Fact> ofKey(ApiKey key) {
         List<Fact> facts = new ArrayList<>();
         key.parent().ifPresent(parent -> facts.add(new Fact.BranchKey(parent.name())));
         if (!key.may(Permission.CAN_CREATE_DB)) {
@@ -61,17 +61,17 @@ final class Checks {
                                         .toList()));
     }
 
-    private static ApiError error(Obstacle obstacle) {
+    private static Refused error(Obstacle obstacle) {
         String message = obstacle.message();
         return switch (obstacle.kind()) {
-            case SCOPE -> ApiError.forbidden(message, Map.of("scope", Scope.BRANCHES.word()));
+            case SCOPE -> Refused.forbidden(message, Map.of("scope", Scope.BRANCHES.word()));
             case NEEDS_CREATE ->
-                ApiError.forbidden(message, Map.of("missing", List.of(Permission.CAN_CREATE_DB.word())));
-            case NEEDS_DELETE -> ApiError.forbidden(message, Map.of("missing", List.of(Permission.CAN_DELETE.word())));
-            case FORBIDDEN -> ApiError.forbidden(message, Map.of());
-            case CONFLICT -> ApiError.conflict(message);
-            case LIMIT -> ApiError.limitExceeded(message);
-            case UNAVAILABLE -> ApiError.unavailable(message);
+                Refused.forbidden(message, Map.of("missing", List.of(Permission.CAN_CREATE_DB.word())));
+            case NEEDS_DELETE -> Refused.forbidden(message, Map.of("missing", List.of(Permission.CAN_DELETE.word())));
+            case FORBIDDEN -> Refused.forbidden(message, Map.of());
+            case CONFLICT -> Refused.conflict(message);
+            case LIMIT -> Refused.limitExceeded(message);
+            case UNAVAILABLE -> Refused.unavailable(message);
         };
     }
 }

@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -7,12 +7,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** Runs asynchronous tasks with the same key one after the other, so that each reads what the previous one wrote. */
-final class KeyedSerializer {
+public final class KeyedSerializer {
 
     /** The last task of each key. A key without unfinished tasks has no entry. */
     private final Map<String, CompletableFuture<?>> last = new HashMap<>();
 
-    <T> CompletionStage<T> submit(String key, Supplier<CompletionStage<T>> work) {
+    public <T> CompletionStage<T> submit(String key, Supplier<CompletionStage<T>> work) {
         synchronized (last) {
             CompletableFuture<?> before = last.getOrDefault(key, CompletableFuture.completedFuture(null));
             CompletableFuture<T> mine =

@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -18,38 +18,36 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * What a branch key may do on the routes that admit it, and what may be copied into its branches. Other keys pass the
+ * What a branch key may do in the operations that admit it, and what may be copied into its branches. Other keys pass the
  * checks, except for {@link #forReset}.
  */
-final class BranchKeyRules {
+public final class BranchKeyRules {
 
     /** These keys may use only these fields, and the settings whose declarations allow it. */
-    private static final Set<String> FIELDS = Set.of("name", "start_immediately", "initial_scale", FromField.NAME);
+    private static final Set<String> FIELDS = Set.of("name", "start_immediately", "initial_scale", From.NAME);
 
     private BranchKeyRules() {}
 
     /** @param action completes "it cannot" */
-    static ApiError refusal(ApiKey key, String action) {
-        return ApiError.forbidden(
+    public static Refused refusal(ApiKey key, String action) {
+        return Refused.forbidden(
                 "this API key only manages its own branches of \"%s\", so it cannot %s"
                         .formatted(key.parent().orElseThrow().name(), action),
                 Map.of("scope", key.scope().word()));
     }
 
-    static void checkFields(Route route, ApiRequest request) {
-        if (request.caller().filter(ApiKey::isBranchKey).isEmpty()) {
-            return;
+    /** @param field as the API names it */
+    public static void requireField(ApiKey key, String field) {
+        boolean allowed = DatabaseSetting.named(field)
+                .map(setting -> setting.is(Trait.FOR_BRANCH_KEYS))
+                .orElse(FIELDS.contains(field));
+        if (key.isBranchKey() && !allowed) {
+            throw refusal(key, "use field \"" + field + "\"");
         }
-        JsonBody body = request.body();
-        for (String field : route.body().orElse(List.of())) {
-            boolean allowed = DatabaseSetting.named(field)
-                    .map(setting -> setting.is(Trait.FOR_BRANCH_KEYS))
-                    .orElse(FIELDS.contains(field));
-            // Null is also a use, because it would clear the allowed addresses.
-            if (!allowed && (body.has(field) || body.isNull(field))) {
-                throw refusal(request.key(), "use field \"" + field + "\"");
-            }
-        }
+    }
+
+    static void requireSettings(ApiKey key, Set<DatabaseSetting> settings) {
+        settings.forEach(setting -> requireField(key, setting.field()));
     }
 
     /** Returns the database if the key sees it. Fails with 403 for the key's parent. */
@@ -73,8 +71,8 @@ final class BranchKeyRules {
             return CompletableFuture.completedStage(null);
         }
         return catalog.keyBranches().find(row.spec().databaseId()).thenAccept(branch -> {
-            if (branch.orElseThrow(DatabaseAnswers::notFound).isOutdated()) {
-                throw ApiError.forbidden(
+            if (branch.orElseThrow(Refused::noDatabase).isOutdated()) {
+                throw Refused.forbidden(
                         "\"" + row.spec().name() + "\" was not prepared with the script that its parent now requires:"
                                 + " reset the branch, or delete it",
                         Map.of());
@@ -83,7 +81,8 @@ final class BranchKeyRules {
     }
 
     /** Returns the database if the key may read its schema. A script may remove secrets from the parent's schema. */
-    static CompletionStage<Optional<DatabaseRow>> comparable(Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
+    public static CompletionStage<Optional<DatabaseRow>> comparable(
+            Catalog catalog, ApiKey key, Optional<DatabaseRow> row) {
         Optional<String> parentId = row.map(found -> found.spec().databaseId()).filter(key::hasParent);
         if (parentId.isEmpty()) {
             return visible(catalog, key, row)
@@ -101,7 +100,7 @@ final class BranchKeyRules {
     }
 
     /** Checks a request for a branch, and returns {@code from} with the required script, if there is one. */
-    static CompletionStage<FromField> forBranch(Catalog catalog, ApiKey key, DatabaseRow source, FromField from) {
+    static CompletionStage<From> forBranch(Catalog catalog, ApiKey key, DatabaseRow source, From from) {
         return key.isBranchKey()
                 ? forKeysBranch(
                         catalog,
@@ -115,8 +114,8 @@ final class BranchKeyRules {
     }
 
     /** The same for a reset. It binds every key, because the holder of the branch key can read the result. */
-    static CompletionStage<FromField> forReset(
-            Catalog catalog, ApiKey key, DatabaseRow target, DatabaseRow source, FromField from) {
+    static CompletionStage<From> forReset(
+            Catalog catalog, ApiKey key, DatabaseRow target, DatabaseRow source, From from) {
         String targetId = target.spec().databaseId();
         String sourceId = source.spec().databaseId();
         if (sourceId.equals(targetId)) {
@@ -150,14 +149,14 @@ final class BranchKeyRules {
                         : catalog.allowedAddresses().set(branchId, allowed));
     }
 
-    private static CompletionStage<FromField> forKeysBranch(
+    private static CompletionStage<From> forKeysBranch(
             Catalog catalog,
             Action action,
             List<Fact> rights,
             String branch,
             boolean fromParent,
             DatabaseRow source,
-            FromField from) {
+            From from) {
         return catalog.keyBranches().requiredScript(source.spec().databaseId()).thenApply(script -> {
             List<Fact> facts = new ArrayList<>(rights);
             facts.add(new Fact.KeysBranch(branch));

@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import com.typesafe.config.Config;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -13,11 +13,11 @@ import java.util.concurrent.CompletionStage;
  * The operator's limit for the storage of one tenant's deleted databases. Past it, the tenant gets no new database.
  * An early purge instead would let a leaked key destroy a deleted database, by filling and deleting others.
  */
-record KeptLimit(Optional<Long> bytes) {
+public record KeptLimit(Optional<Long> bytes) {
 
-    static final String SETTING = "spg99.lifecycle.max-kept-bytes";
+    public static final String SETTING = "spg99.lifecycle.max-kept-bytes";
 
-    static KeptLimit from(Config config) {
+    public static KeptLimit from(Config config) {
         String text = config.getString(SETTING).strip();
         return new KeptLimit(ByteLimit.SIZE.json(ByteLimit.SIZE
                 .parse(text)
@@ -32,7 +32,7 @@ record KeptLimit(Optional<Long> bytes) {
         }
         return catalog.deleted().keptBytes(tenant.id()).thenAccept(kept -> {
             if (kept > bytes.get()) {
-                throw ApiError.limitExceeded(
+                throw Refused.limitExceeded(
                         ("the tenant's deleted databases take %d MB, and the limit is %s: wait until some"
                                         + " are purged, as 'spg99 db list --deleted' shows, or ask the operator to purge them")
                                 .formatted(Math.ceilDiv(kept, 1_000_000), ByteLimit.SIZE.format(bytes.get())));

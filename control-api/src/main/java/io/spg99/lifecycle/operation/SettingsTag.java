@@ -1,4 +1,4 @@
-package io.spg99.lifecycle.http;
+package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Limits;
@@ -6,17 +6,16 @@ import io.spg99.lifecycle.model.Readers;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.StoredSettings;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 
 /** The {@code ETag} of a database. It covers only the settings, so using the database does not change it. */
-final class SettingsTag {
+public final class SettingsTag {
 
     private SettingsTag() {}
 
-    static String of(DatabaseView view, List<String> allowedAddresses) {
+    public static String of(DatabaseView view, List<String> allowedAddresses) {
         int hash = Objects.hash(
                 view.size().name(),
                 view.idleTimeout(),
@@ -49,16 +48,11 @@ final class SettingsTag {
         return "\"%08x\"".formatted(hash);
     }
 
-    /** @throws ApiError 412 if the settings have changed since the ETag in If-Match */
-    static void check(ApiRequest request, DatabaseView view, List<String> allowedAddresses) {
-        String tag = of(view, allowedAddresses);
-        boolean right = request.header("If-Match")
-                .filter(wanted -> Arrays.stream(wanted.split(",", -1))
-                        .map(String::strip)
-                        .noneMatch(word -> word.equals("*") || word.equals(tag)))
-                .isEmpty();
-        if (!right) {
-            throw ApiError.preconditionFailed(
+    /** @throws Refused if the settings have changed since the caller read one of these tags */
+    static void check(List<String> wanted, DatabaseView view, List<String> allowedAddresses) {
+        if (!wanted.contains("*") && !wanted.contains(of(view, allowedAddresses))) {
+            throw Refused.of(
+                    Refused.Kind.STALE,
                     "the settings have changed since you read them: GET them again, and retry with the new ETag");
         }
     }

@@ -1,0 +1,99 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.AuditEntry;
+import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.model.ObjectName;
+import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.sibling.Refusal;
+import io.spg99.lifecycle.sibling.TenantApi.Action;
+import io.spg99.lifecycle.sibling.TenantApi.Audited;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Records the statements of SQL in the audit log and among the events, with the API's names and statuses. */
+record StatementLog(AuditRecorder audit, OperationLog events) {
+
+    /** The stage fails with a {@link Refusal}. */
+    <T> CompletionStage<T> record(Audited statement, Supplier<CompletionStage<T>> work) {
+        return work.get()
+                .<CompletionStage<T>>handle((result, failure) -> {
+                    if (failure == null) {
+                        events.add(new Operation(
+                                Instant.now(),
+                                Operation.KIND,
+                                action(statement),
+                                Optional.of(statement.tenant().name()),
+                                database(statement),
+                                statement.actor(),
+                                "api"));
+                        return audit.store(entry(statement, Optional.empty()), false)
+                                .thenApply(stored -> result);
+                    }
+                    Throwable cause = Refused.cause(failure);
+                    if (cause instanceof Refusal || cause instanceof SQLException) {
+                        Refusal refusal = Refusal.of(cause);
+                        return refused(
+                                statement,
+                                refusal.sqlState().equals(Refusal.UNAVAILABLE)
+                                        ? ApiError.unavailable("")
+                                        : ApiError.badRequest(""),
+                                refusal);
+                    }
+                    Refused refused = Refused.from(cause);
+                    return refused(statement, ApiError.of(refused), Refusal.of(refused));
+                })
+                .thenCompose(Function.identity());
+    }
+
+    private <T> CompletionStage<T> refused(Audited statement, ApiError error, Refusal refusal) {
+        return audit.store(entry(statement, Optional.of(error)), false)
+                .thenCompose(stored -> CompletableFuture.failedStage(refusal));
+    }
+
+    private static AuditEntry entry(Audited statement, Optional<ApiError> error) {
+        int status = error.map(ApiError::status)
+                .orElse(statement.action() == Action.CREATE ? StatusCodes.CREATED : StatusCodes.OK)
+                .intValue();
+        String result = error.isEmpty()
+                ? AuditEntry.OK
+                : status >= StatusCodes.INTERNAL_SERVER_ERROR.intValue() ? AuditEntry.FAILED : AuditEntry.REFUSED;
+        return new AuditEntry(
+                Scope.TENANT,
+                false,
+                Optional.of(statement.tenant().id()),
+                Optional.of(statement.tenant().name()),
+                new AuditEntry.Body(
+                        Optional.of("sql"),
+                        Optional.of(statement.actor()),
+                        "sql",
+                        Optional.empty(),
+                        Optional.empty(),
+                        action(statement),
+                        database(statement).filter(name -> status != StatusCodes.NOT_FOUND.intValue()),
+                        Optional.empty(),
+                        AuditFields.of(Json.MAPPER.valueToTree(statement.fields()), error.isEmpty()),
+                        List.of(),
+                        result,
+                        status,
+                        error.map(ApiError::error)));
+    }
+
+    /** A name that no database can have is not recorded, because it may be a pasted secret. */
+    private static Optional<String> database(Audited statement) {
+        return Optional.of(statement.database()).filter(ObjectName::isValid).map(AuditFields::clean);
+    }
+
+    private static String action(Audited statement) {
+        return statement.action().name().toLowerCase(Locale.ROOT) + "Database";
+    }
+}

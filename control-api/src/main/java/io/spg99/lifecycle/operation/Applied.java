@@ -1,0 +1,47 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Loss;
+import io.spg99.lifecycle.model.Operation;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A database after an operation.
+ *
+ * @param source the moment that a branch or a restore was made from
+ */
+public record Applied(DatabaseView view, Optional<Begun> begun, Optional<Operation.From> source) {
+
+    /** A long operation that goes on after the answer. */
+    public record Begun(String id, List<Loss> losses) {}
+
+    /** Writes what an actor has accepted to the catalog, so that the caller's next request sees it. Fails for a refusal. */
+    public static CompletionStage<Applied> of(Catalog catalog, DatabaseReply reply) {
+        return switch (reply) {
+            case DatabaseReply.Accepted accepted ->
+                catalog.databases()
+                        .project(accepted)
+                        .thenApply(done -> new Applied(
+                                accepted.view(),
+                                accepted.operation().map(begun -> new Begun(begun.id(), begun.losses())),
+                                Optional.empty()));
+            case DatabaseReply.Described described -> CompletableFuture.completedStage(of(described.view()));
+            case DatabaseReply.Conflict conflict -> CompletableFuture.failedStage(Refused.conflict(conflict.message()));
+            case DatabaseReply.NotFound none -> CompletableFuture.failedStage(Refused.noDatabase());
+            case DatabaseReply.Unavailable later -> CompletableFuture.failedStage(Refused.unavailable(later.message()));
+        };
+    }
+
+    static Applied of(DatabaseView view) {
+        return new Applied(view, Optional.empty(), Optional.empty());
+    }
+
+    Applied from(Operation.From moment) {
+        return new Applied(view, begun, Optional.of(moment));
+    }
+}

@@ -1,0 +1,42 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.settings.DatabaseSetting;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A request to change a database that exists. */
+public sealed interface Change {
+
+    String BUILD = "postgres_build";
+
+    Target target();
+
+    /** @param tags if present, the change applies only while the database has one of these {@linkplain SettingsTag tags} */
+    record Settings(
+            Target target, Map<DatabaseSetting, String> values, Optional<Build> build, Optional<List<String>> tags)
+            implements Change {}
+
+    /** @param alone whether the request names nothing else */
+    record Build(String name, boolean alone) {}
+
+    record Scale(Target target, Profile profile) implements Change {}
+
+    record Start(Target target) implements Change {}
+
+    record Stop(Target target) implements Change {}
+
+    /** The options of {@code ALTER DATABASE}. An empty one stays as it is. */
+    record Flags(
+            Target target,
+            Optional<Boolean> isTemplate,
+            Optional<Boolean> allowsConnections,
+            Optional<Integer> connectionLimit)
+            implements Change {}
+
+    /** A statement that must run in the database itself. */
+    record Statement(Target target, String sql) implements Change {}
+
+    record Disconnect(Target target) implements Change {}
+}

@@ -1,0 +1,236 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.netty.util.NetUtil;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.StoredSettings;
+import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.ValueType;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Changes the settings, the size, the state or the flags of a database. */
+final class ChangeDatabase {
+
+    /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
+    private static final int STATEMENT_LIMIT_MINUTES = 3;
+
+    private final OperationServices services;
+    private final Catalog catalog;
+    private final Databases databases;
+    private final KeyedSerializer byId = new KeyedSerializer();
+
+    ChangeDatabase(OperationServices services) {
+        this.services = services;
+        this.catalog = services.catalog();
+        this.databases = services.databases();
+    }
+
+    CompletionStage<Applied> change(Caller caller, Change request) {
+        Use use = use(request);
+        if (caller instanceof Caller.Session session && setsOwnTemplateFlag(session, request)) {
+            Rights.requireOwner(session, use);
+        } else {
+            Rights.require(caller, use);
+        }
+        return services.targets().find(caller, request.target(), use).thenCompose(found -> switch (request) {
+            case Change.Settings settings -> settings(caller, found, settings);
+            case Change.Scale scale -> update(caller, found, view -> scale(view, scale.profile()));
+            case Change.Start start -> start(found.id()).thenCompose(services::applied);
+            case Change.Stop stop -> databases.stop(found.id()).thenCompose(services::applied);
+            case Change.Flags flags ->
+                setFlags(found, flags).thenApply(done -> Applied.of(found.row().shown()));
+            case Change.Statement statement ->
+                execute(found, statement.sql())
+                        .thenApply(done -> Applied.of(found.row().shown()));
+            case Change.Disconnect disconnect -> disconnect(found);
+        });
+    }
+
+    private static Use use(Change request) {
+        return switch (request) {
+            case Change.Settings settings -> Use.CHANGE;
+            case Change.Scale scale -> Use.START_OR_STOP;
+            case Change.Start start -> Use.START_OR_STOP;
+            case Change.Stop stop -> Use.START_OR_STOP;
+            case Change.Flags flags ->
+                !flags.allowsConnections().orElse(true)
+                        ? Use.CLOSE
+                        : flags.connectionLimit().equals(Optional.of(0)) ? Use.LOCK_OUT : Use.ALTER;
+            case Change.Statement statement -> Use.ALTER;
+            case Change.Disconnect disconnect -> Use.DISCONNECT;
+        };
+    }
+
+    /** Each database may do this, also one that may not reach the others. */
+    private static boolean setsOwnTemplateFlag(Caller.Session session, Change request) {
+        return request instanceof Change.Flags flags
+                && flags.target().database().equals(session.database().spec().name())
+                && flags.isTemplate().isPresent()
+                && flags.allowsConnections().isEmpty()
+                && flags.connectionLimit().isEmpty();
+    }
+
+    CompletionStage<Applied> settings(Caller caller, Found found, Change.Settings request) {
+        caller.apiKey().ifPresent(key -> {
+            BranchKeyRules.requireSettings(key, request.values().keySet());
+            request.build().ifPresent(build -> BranchKeyRules.requireField(key, Change.BUILD));
+        });
+        return update(
+                caller,
+                found,
+                view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
+                    request.tags().ifPresent(tags -> SettingsTag.check(tags, view, allowed));
+                    return request.build()
+                            .filter(build -> !ChangeBuild.has(view, build))
+                            .map(build -> new ChangeBuild(services).move(caller, found, view, build))
+                            .orElseGet(() -> new SettingRules(services, caller)
+                                    .forChange(request.values(), view, allowed)
+                                    .thenCompose(
+                                            wanted -> databases.change(found.id(), wanted.tunables(), wanted.size())))
+                            .thenCompose(reply -> setAddresses(caller, found, allowed, request.values(), reply));
+                }));
+    }
+
+    /** Only the catalog has the addresses. They change after the actor has accepted the other settings. */
+    private CompletionStage<DatabaseReply> setAddresses(
+            Caller caller, Found found, List<String> before, Map<DatabaseSetting, String> values, DatabaseReply reply) {
+        String text = values.get(DatabaseSetting.ALLOWED_ADDRESSES);
+        if (text == null || !(reply instanceof DatabaseReply.Accepted || reply instanceof DatabaseReply.Described)) {
+            return completedStage(reply);
+        }
+        List<String> after = ValueType.Addresses.ranges(text);
+        return catalog.allowedAddresses().set(found.id(), after).thenApply(done -> {
+            if (!before.equals(after)) {
+                caller.audit()
+                        .changed(List.of(new Operation.Change(
+                                DatabaseSetting.ALLOWED_ADDRESSES.field(),
+                                ValueType.Addresses.format(before),
+                                ValueType.Addresses.format(after))));
+            }
+            return reply;
+        });
+    }
+
+    /** Runs the changes of one database one after the other, each on the settings that the last one left. */
+    private CompletionStage<Applied> update(
+            Caller caller, Found found, Function<DatabaseView, CompletionStage<DatabaseReply>> change) {
+        return byId.submit(
+                found.id(),
+                () -> databases
+                        .describe(found.id())
+                        .thenCompose(services::applied)
+                        .thenCompose(before -> change.apply(before.view()).thenCompose(reply -> {
+                            if (reply instanceof DatabaseReply.Accepted accepted) {
+                                caller.audit().changed(differences(before.view(), accepted.view()));
+                            }
+                            return services.applied(reply);
+                        })));
+    }
+
+    private static List<Operation.Change> differences(DatabaseView before, DatabaseView after) {
+        List<Operation.Change> changes = new ArrayList<>();
+        for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            changes.add(new Operation.Change(
+                    setting.field(),
+                    StoredSettings.value(setting, before, List.of()),
+                    StoredSettings.value(setting, after, List.of())));
+        }
+        changes.add(new Operation.Change(
+                Change.BUILD,
+                before.history().postgresBuild().orElse(""),
+                after.history().postgresBuild().orElse("")));
+        changes.removeIf(change -> change.from().equals(change.to()));
+        return changes;
+    }
+
+    /** The limits that follow the size move first, so that the autoscaler does not undo the new size. */
+    private CompletionStage<DatabaseReply> scale(DatabaseView view, Profile profile) {
+        Sizing before = new Sizing(view.size(), view.targetProfile(), StoredSettings.tunables(view));
+        Tunables tunables =
+                before.after(Map.of(DatabaseSetting.SIZE, profile.name())).tunables();
+        if (tunables.equals(before.tunables())) {
+            return databases.scale(view.id(), profile);
+        }
+        return databases
+                .change(view.id(), tunables, Optional.empty())
+                .thenCompose(reply -> reply instanceof DatabaseReply.Accepted
+                        ? databases.scale(view.id(), profile)
+                        : completedStage(reply));
+    }
+
+    /** Starting a database that is awake changes nothing, so the plan always allows it. */
+    CompletionStage<DatabaseReply> start(String databaseId) {
+        Optional<String> exhausted = catalog.usage().exhausted();
+        if (exhausted.isEmpty()) {
+            return databases.start(databaseId);
+        }
+        return databases.describe(databaseId).thenCompose(reply -> {
+            if (reply instanceof DatabaseReply.Described described
+                    && described.view().targetScale() == 0) {
+                throw Refused.limitExceeded(exhausted.get());
+            }
+            return databases.start(databaseId);
+        });
+    }
+
+    private CompletionStage<?> setFlags(Found found, Change.Flags flags) {
+        // The limit comes first, because it needs a connection.
+        return flags.connectionLimit()
+                .map(limit -> execute(
+                        found,
+                        "ALTER DATABASE \"%s\" CONNECTION LIMIT %d"
+                                .formatted(found.row().spec().name(), limit)))
+                .orElseGet(() -> completedStage(true))
+                .thenCompose(done -> services.require(Feature.DATABASES_BY_SQL))
+                .thenCompose(
+                        open -> catalog.siblings().change(found.id(), flags.isTemplate(), flags.allowsConnections()))
+                .thenCompose(done -> flags.allowsConnections().isPresent()
+                        ? services.seenByAllGateways().thenApply(seen -> done)
+                        : completedStage(done));
+    }
+
+    /** {@link SessionRules} has checked the addresses. The Gateway checks them too, so the session claims an allowed one. */
+    private CompletionStage<Boolean> execute(Found found, String sql) {
+        return catalog.allowedAddresses()
+                .of(found.id())
+                .thenCompose(allowed -> services.ownerSessions()
+                        .run(
+                                found.tenant(),
+                                found.row().spec().name(),
+                                allowed.stream()
+                                        .findFirst()
+                                        .map(range -> NetUtil.createInetAddressFromIpAddressString(
+                                                range.replaceFirst("/.*", ""))),
+                                session -> {
+                                    session.execute(sql);
+                                    return true;
+                                })
+                        .orTimeout(STATEMENT_LIMIT_MINUTES, TimeUnit.MINUTES));
+    }
+
+    private CompletionStage<Applied> disconnect(Found found) {
+        return services.hasClients(found.id())
+                .thenCompose(clients -> clients
+                        ? OperationServices.POLLS
+                                .poll(
+                                        () -> databases.disconnect(found.id()),
+                                        reply -> !(reply instanceof DatabaseReply.Unavailable),
+                                        OperationServices.CLIENTS_LIMIT)
+                                .thenCompose(services::applied)
+                        : completedStage(Applied.of(found.row().shown())));
+    }
+}

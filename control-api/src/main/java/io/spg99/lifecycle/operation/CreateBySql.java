@@ -1,0 +1,199 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.lifecycle.catalog.CatalogConflict;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.SiblingRows.Attributes;
+import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LimitKind;
+import io.spg99.lifecycle.model.Limits;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.operation.NewDatabase.Created;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.settings.ByteLimit;
+import io.spg99.settings.DatabaseSetting;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/** Creates one database for {@code CREATE DATABASE}, or for the first login to a maintenance database. */
+final class CreateBySql {
+
+    /** A copy first replays its template's newest WAL. The session's own wait ends a little later. */
+    private static final Duration CREATION_LIMIT = Duration.ofMinutes(9);
+
+    /** What the new database gets. */
+    private record Wanted(
+            NewDatabase request, List<String> addresses, Attributes attributes, Optional<Entry> template) {
+
+        String name() {
+            return request.target().database();
+        }
+    }
+
+    private final OperationServices services;
+    private final CreateDatabase creations;
+    private final Caller caller;
+    private final Tenant tenant;
+
+    CreateBySql(OperationServices services, CreateDatabase creations, Caller caller, Tenant tenant) {
+        this.services = services;
+        this.creations = creations;
+        this.caller = caller;
+        this.tenant = tenant;
+    }
+
+    CompletionStage<Created> create(NewDatabase request, NewDatabase.Template options) {
+        CompletionStage<Wanted> wanted = switch (caller) {
+            case Caller.Session session ->
+                template(options.name().orElse(DatabaseNames.DEFAULT_TEMPLATE))
+                        .thenApply(template -> ofSession(session, request, options, template));
+            case Caller.FirstLogin login ->
+                services.require(Feature.DATABASES_BY_SQL).thenApply(open -> ofLogin(login.widest(), request));
+            case Caller.Key holder ->
+                throw new IllegalArgumentException("an API key asks for a branch, and not for a template");
+        };
+        return wanted.thenCompose(this::unlessItExists);
+    }
+
+    /** Returns empty for an empty database. A maintenance database is empty until its first login. */
+    private CompletionStage<Optional<Entry>> template(String name) {
+        return named(name).thenCompose(found -> {
+            Optional<Entry> template = found.filter(entry -> !SessionRules.isBeingDeleted(entry.row()));
+            if (template.isEmpty() && !DatabaseNames.isStandard(name)) {
+                throw Refused.notFound("template database \"" + name + "\" does not exist");
+            }
+            if (template.isEmpty() || !DatabaseNames.isStandard(name)) {
+                return completedStage(template);
+            }
+            // Earlier releases let a branch key take such a name, and its holder may have put a role into that branch.
+            return services.catalog()
+                    .keyBranches()
+                    .find(template.get().spec().databaseId())
+                    .thenApply(ofKey -> template.filter(entry -> ofKey.isEmpty()));
+        });
+    }
+
+    private static Wanted ofSession(
+            Caller.Session session, NewDatabase request, NewDatabase.Template options, Optional<Entry> template) {
+        Entry own = session.database();
+        template.ifPresent(source -> {
+            SessionRules.requireReachable(own, source, "copy");
+            SessionRules.requireLocaleOf(
+                    source, Optional.ofNullable(request.settings().get(DatabaseSetting.LOCALE)));
+        });
+        Map<DatabaseSetting, String> settings = lowerLimits(
+                own.view().limits(),
+                template.map(source -> source.view().limits()).orElse(Limits.NONE));
+        settings.put(DatabaseSetting.SQL_MANAGED, "true");
+        request.settings().forEach(settings::putIfAbsent);
+        return new Wanted(
+                with(request, settings),
+                own.addresses(),
+                new Attributes(Optional.of(session.requestId()), options.isTemplate(), options.allowsConnections()),
+                template);
+    }
+
+    /** The database allows what any of the tenant's databases allows, so the client gains nothing that it did not have. */
+    private Wanted ofLogin(SiblingRows.Widest widest, NewDatabase request) {
+        Limits defaults = new Limits(
+                ByteLimit.SIZE.json(services.initialValue().apply(DatabaseSetting.MAX_STORAGE_BYTES)),
+                ByteLimit.RATE.json(services.initialValue().apply(DatabaseSetting.MAX_WAL_RATE)));
+        boolean isTemplate = request.target().database().equals(DatabaseNames.DEFAULT_TEMPLATE);
+        // Several clients may log in at once, and each of them completes the same creation.
+        Attributes attributes = new Attributes(Optional.of("login"), isTemplate, true);
+        return new Wanted(
+                with(request, lowerLimits(widest.limits(), defaults)),
+                widest.addresses(),
+                attributes,
+                Optional.empty());
+    }
+
+    private static NewDatabase with(NewDatabase request, Map<DatabaseSetting, String> settings) {
+        return new NewDatabase(request.target(), settings, Optional.empty(), request.contents(), false);
+    }
+
+    private static Map<DatabaseSetting, String> lowerLimits(Limits one, Limits other) {
+        Limits lower = new Limits(lower(LimitKind.STORAGE, one, other), lower(LimitKind.WAL_RATE, one, other));
+        Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
+        settings.put(DatabaseSetting.MAX_STORAGE_BYTES, LimitKind.STORAGE.format(lower));
+        settings.put(DatabaseSetting.MAX_WAL_RATE, LimitKind.WAL_RATE.format(lower));
+        return settings;
+    }
+
+    private static Optional<Long> lower(LimitKind kind, Limits one, Limits other) {
+        return Stream.of(one, other).flatMap(limits -> kind.of(limits).stream()).min(Long::compare);
+    }
+
+    private CompletionStage<Optional<Entry>> named(String name) {
+        return services.catalog().siblings().named(tenant.id(), name);
+    }
+
+    private CompletionStage<Created> unlessItExists(Wanted wanted) {
+        return named(wanted.name()).thenCompose(found -> {
+            if (found.isEmpty()) {
+                return add(wanted);
+            }
+            return SessionRules.isBeingDeleted(found.get().row())
+                    ? services.awaitDeleted(found.get().spec()).thenCompose(done -> add(wanted))
+                    : completeIfOwn(wanted, found.get());
+        });
+    }
+
+    private CompletionStage<Created> add(Wanted wanted) {
+        Optional<DatabaseRow> template = wanted.template().map(Entry::row);
+        return creations
+                .plan(caller, tenant, wanted.request(), template)
+                .thenCompose(planned -> template.map(row -> services.sources()
+                                .locate(Action.BRANCH, row, Moment.NOW, From.AT)
+                                .thenApply(source -> planned.spec().withFrom(Copy.ofTemplate(source))))
+                        .orElseGet(() -> completedStage(planned.spec())))
+                .thenCompose(spec -> services.catalog()
+                        .databases()
+                        .addForSql(spec, wanted.addresses(), wanted.attributes())
+                        .handle((added, failure) -> failure == null ? complete(spec) : afterFailedAdd(wanted, failure))
+                        .thenCompose(stage -> stage));
+    }
+
+    /** Another request may have taken the name meanwhile. */
+    private CompletionStage<Created> afterFailedAdd(Wanted wanted, Throwable failure) {
+        if (!(Refused.cause(failure) instanceof CatalogConflict)) {
+            return CompletableFuture.failedStage(failure);
+        }
+        return named(wanted.name())
+                .thenCompose(found -> found.isPresent()
+                        ? completeIfOwn(wanted, found.get())
+                        : CompletableFuture.failedStage(failure));
+    }
+
+    private CompletionStage<Created> completeIfOwn(Wanted wanted, Entry existing) {
+        if (!existing.attributes().createdBy().equals(wanted.attributes().createdBy())) {
+            throw Refused.nameTaken(wanted.name());
+        }
+        return complete(existing.spec());
+    }
+
+    private CompletionStage<Created> complete(DatabaseSpec spec) {
+        CompletionStage<?> visible = services.seenByAllGateways();
+        DatabaseReply late = new DatabaseReply.Unavailable("database \"" + spec.name() + "\" is still being created");
+        return OperationServices.POLLS
+                .poll(
+                        () -> CreateDatabase.orIfLate(services.databases().create(spec), late),
+                        reply -> !(reply instanceof DatabaseReply.Unavailable),
+                        CREATION_LIMIT)
+                .thenCompose(services::applied)
+                .thenCombine(visible, (applied, seen) -> new Created(spec, applied, true));
+    }
+}

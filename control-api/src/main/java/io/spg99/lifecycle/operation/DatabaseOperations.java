@@ -1,0 +1,85 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Moment;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Each method applies the caller's rights, the rules for names, {@code Preflight}, the plan, the format gate and the
+ * audit log. No method throws: its stage fails, and {@link Refused#from} says why.
+ */
+public final class DatabaseOperations {
+
+    public record Rename(Target target, String to) {}
+
+    /** @param force also while clients are connected */
+    public record Delete(Target target, boolean force, boolean purge, boolean ifExists) {}
+
+    public record DeleteTenant(String tenant, boolean cascade, boolean purge) {}
+
+    /** @param databases those whose actors have answered in time, at most a page of them */
+    public record DeletedTenant(Tenant tenant, List<DatabaseView> databases, int notListed) {}
+
+    /** The names replace those that the database and its deleted tenant had. */
+    public record Undelete(Target target, Optional<String> name, Optional<String> tenant) {}
+
+    /** It has either a moment of the database's own history, or a database to be reset from. */
+    public record Restore(Target target, Optional<Moment> at, Optional<From> from) {}
+
+    private final OperationServices services;
+    private final ChangeDatabase changes;
+    private final CreateDatabase creations;
+    private final DeleteDatabase deletions;
+
+    public DatabaseOperations(OperationServices services) {
+        this.services = services;
+        this.changes = new ChangeDatabase(services);
+        this.creations = new CreateDatabase(services, changes);
+        this.deletions = new DeleteDatabase(services);
+    }
+
+    public CompletionStage<NewDatabase.Created> create(Caller caller, NewDatabase request) {
+        return run(caller, () -> creations.create(caller, request));
+    }
+
+    /** Creates the database, or else applies the change to it. Repeating the request changes nothing. */
+    public CompletionStage<NewDatabase.Created> ensure(
+            Caller.Key caller, NewDatabase request, Change.Settings otherwise) {
+        return run(caller, () -> creations.ensure(caller, request, otherwise));
+    }
+
+    public CompletionStage<Applied> change(Caller caller, Change request) {
+        return run(caller, () -> changes.change(caller, request));
+    }
+
+    public CompletionStage<?> rename(Caller caller, Rename request) {
+        return run(caller, () -> new RenameDatabase(services, request.to()).rename(caller, request.target()));
+    }
+
+    /** Returns empty if there was no such database, and the request allows that. */
+    public CompletionStage<Optional<Applied>> delete(Caller caller, Delete request) {
+        return run(caller, () -> deletions.delete(caller, request));
+    }
+
+    public CompletionStage<DeletedTenant> delete(Caller caller, DeleteTenant request) {
+        return run(caller, () -> deletions.delete(caller, request));
+    }
+
+    public CompletionStage<Applied> undelete(Caller caller, Undelete request) {
+        return run(caller, () -> new UndeleteDatabase(services).undelete(caller, request));
+    }
+
+    public CompletionStage<Applied> restore(Caller caller, Restore request) {
+        return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
+    }
+
+    private static <T> CompletionStage<T> run(Caller caller, Supplier<CompletionStage<T>> operation) {
+        return caller.audit()
+                .record(() -> CompletableFuture.completedStage(operation).thenCompose(Supplier::get));
+    }
+}

@@ -1,0 +1,233 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.database.Databases;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.operation.DatabaseOperations.Delete;
+import io.spg99.lifecycle.operation.DatabaseOperations.DeleteTenant;
+import io.spg99.lifecycle.operation.DatabaseOperations.DeletedTenant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Deletes or purges a database, or a tenant with its databases. */
+final class DeleteDatabase {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DeleteDatabase.class);
+
+    private static final int MOST_LISTED = 500;
+
+    private final OperationServices services;
+    private final Catalog catalog;
+    private final Targets targets;
+
+    DeleteDatabase(OperationServices services) {
+        this.services = services;
+        this.catalog = services.catalog();
+        this.targets = services.targets();
+    }
+
+    CompletionStage<Optional<Applied>> delete(Caller caller, Delete request) {
+        requireRights(caller, Use.DELETE, request.purge());
+        boolean mayBeMissing = request.ifExists() || (caller instanceof Caller.Session session && session.repeated());
+        return (request.purge() ? findToPurge(caller, request.target()) : findLive(caller, request.target()))
+                .thenCompose(found -> {
+                    if (found.isEmpty() && mayBeMissing) {
+                        return completedStage(Optional.empty());
+                    }
+                    DatabaseRow row = found.orElseThrow(
+                            () -> Refused.noDatabase(request.target().database()));
+                    return caller instanceof Caller.Session session
+                            ? dropIfMeant(session, row, request.force())
+                            : delete(row, request).thenApply(Optional::of);
+                });
+    }
+
+    private static void requireRights(Caller caller, Use use, boolean purge) {
+        Rights.require(caller, use);
+        if (purge) {
+            Rights.requireGlobal(
+                    caller, "only a global API key can purge: delete without a purge, or ask the operator");
+        }
+    }
+
+    private CompletionStage<Optional<DatabaseRow>> findLive(Caller caller, Target target) {
+        return targets.lookUp(caller, target, Use.DELETE).thenApply(found -> found.map(Found::row));
+    }
+
+    /** The database that has the name now comes first. A deleted one is also found if its tenant is deleted. */
+    private CompletionStage<Optional<DatabaseRow>> findToPurge(Caller caller, Target target) {
+        return catalog.tenants()
+                .find(target.tenant())
+                .thenCompose(tenant ->
+                        tenant.isPresent() ? findLive(caller, target) : completedStage(Optional.<DatabaseRow>empty()))
+                .thenCompose(found -> found.isPresent()
+                        ? completedStage(found)
+                        : targets.lastDeleted(caller, target).thenCompose(last -> unlessRepeated(last, target)))
+                // The second look-up fails with the usual answer if there is no such tenant.
+                .thenCompose(found -> found.isPresent() ? completedStage(found) : findLive(caller, target));
+    }
+
+    /** Fails if the request could be the repetition of a purge of a later database. */
+    private CompletionStage<Optional<DatabaseRow>> unlessRepeated(Optional<DatabaseRow> deleted, Target target) {
+        if (deleted.isEmpty() || deleted.get().spec().databaseId().equals(target.database())) {
+            return completedStage(deleted);
+        }
+        DatabaseSpec spec = deleted.get().spec();
+        return catalog.repeatedDeletions()
+                .purgeNeedsId(List.of(spec.databaseId()))
+                .thenApply(needId -> {
+                    if (!needId.isEmpty()) {
+                        throw purgeNeedsId("database", spec.name(), spec.databaseId());
+                    }
+                    return deleted;
+                });
+    }
+
+    private static Refused purgeNeedsId(String kind, String name, String id) {
+        return Refused.conflict(
+                ("nothing was purged, because this could be a repeated request for a later %1$s named \"%2$s\":"
+                                + " to purge the earlier %1$s too, put its ID %3$s in place of the name")
+                        .formatted(kind, name, id));
+    }
+
+    private CompletionStage<Applied> delete(DatabaseRow row, Delete request) {
+        String id = row.spec().databaseId();
+        return (request.purge() ? catalog.repeatedDeletions().beforePurge(id) : completedStage(Done.getInstance()))
+                .thenCompose(noted -> tellActor(id, request.force(), request.purge()))
+                .thenCompose(reply -> applied(row, reply));
+    }
+
+    /** An unfinished import is always purged, because it could only come back as a database that nobody can use. */
+    private CompletionStage<DatabaseReply> tellActor(String databaseId, boolean force, boolean purge) {
+        Databases databases = services.databases();
+        return purge
+                ? databases.purge(databaseId, force)
+                : catalog.imports()
+                        .of(databaseId)
+                        .thenCompose(mark -> mark.isPresent()
+                                ? databases.purge(databaseId, force)
+                                : databases.delete(databaseId, force));
+    }
+
+    /** An actor that does not know its database has ended the deletion, or has not begun the creation. */
+    private CompletionStage<Applied> applied(DatabaseRow row, DatabaseReply reply) {
+        return reply instanceof DatabaseReply.NotFound
+                ? completedStage(Applied.of(DatabaseView.of(row.spec(), Lifecycle.DELETING.word(), row.createdAt())))
+                : services.applied(reply);
+    }
+
+    /** The statement returns when the name is free at every Gateway. */
+    private CompletionStage<Optional<Applied>> dropIfMeant(Caller.Session session, DatabaseRow row, boolean force) {
+        String id = row.spec().databaseId();
+        return catalog.repeatedDeletions()
+                .beforeDrop(session.requestId(), id)
+                .thenCompose(meant -> meant.equals(id)
+                        ? drop(row, force)
+                                .thenCompose(applied -> services.awaitDeleted(row.spec())
+                                        .thenCompose(gone -> services.seenByAllGateways())
+                                        .thenApply(seen -> Optional.of(applied)))
+                        : completedStage(Optional.empty()));
+    }
+
+    private CompletionStage<Applied> drop(DatabaseRow row, boolean force) {
+        if (SessionRules.isBeingDeleted(row)) {
+            return completedStage(Applied.of(row.shown()));
+        }
+        return OperationServices.POLLS
+                .poll(
+                        () -> services.databases().drop(row.spec().databaseId(), force),
+                        reply -> reply instanceof DatabaseReply.Accepted || reply instanceof DatabaseReply.NotFound,
+                        OperationServices.CLIENTS_LIMIT)
+                .thenCompose(reply -> {
+                    if (reply instanceof DatabaseReply.Conflict) {
+                        throw SessionRules.inUse(row.spec().name(), "Close its sessions, or add WITH (FORCE).");
+                    }
+                    return applied(row, reply);
+                });
+    }
+
+    CompletionStage<DeletedTenant> delete(Caller caller, DeleteTenant request) {
+        boolean purge = request.purge();
+        requireRights(caller, Use.DELETE_TENANT, purge);
+        return (purge ? findToPurge(caller, request.tenant()) : targets.tenant(caller, request.tenant()))
+                .thenCompose(tenant -> catalog.tenants()
+                        .delete(tenant.id(), request.cascade())
+                        .thenCompose(ids -> purge
+                                ? catalog.deleted()
+                                        .of(tenant.id())
+                                        .thenApply(hidden -> Stream.concat(ids.stream(), hidden.stream())
+                                                .toList())
+                                : completedStage(ids))
+                        .thenCompose(ids -> deleteAll(ids, purge)
+                                .thenApply(answered ->
+                                        new DeletedTenant(tenant, answered, ids.size() - answered.size()))));
+    }
+
+    /** Only a global key gets here, and it sees every tenant. */
+    private CompletionStage<Tenant> findToPurge(Caller caller, String nameOrId) {
+        return catalog.tenants()
+                .find(nameOrId)
+                .thenCompose(live -> live.map(CompletableFuture::completedStage).orElseGet(() -> findDeleted(nameOrId)))
+                .thenCompose(tenant -> {
+                    caller.audit().concerns(tenant.id(), tenant.name(), Optional.empty());
+                    return catalog.repeatedDeletions().beforePurge(tenant).thenApply(noted -> tenant);
+                });
+    }
+
+    private CompletionStage<Tenant> findDeleted(String nameOrId) {
+        return catalog.deleted()
+                .tenant(nameOrId)
+                .thenApply(found -> found.orElseThrow(Refused::noTenant))
+                .thenCompose(tenant -> catalog.repeatedDeletions()
+                        .purgeNeedsId(tenant)
+                        .thenApply(needsId -> {
+                            if (needsId && !tenant.id().equals(nameOrId)) {
+                                throw purgeNeedsId("tenant", tenant.name(), tenant.id());
+                            }
+                            return tenant;
+                        }));
+    }
+
+    /** Begins all deletions, and returns the first page of those that have answered in time. */
+    private CompletionStage<List<DatabaseView>> deleteAll(List<String> ids, boolean purge) {
+        List<CompletableFuture<Optional<DatabaseView>>> begun = ids.stream()
+                .map(id -> deleteWithTenant(id, purge).toCompletableFuture())
+                .toList();
+        List<CompletableFuture<Optional<DatabaseView>>> listed = begun.subList(0, Math.min(begun.size(), MOST_LISTED));
+        return CompletableFuture.allOf(listed.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> true)
+                .completeOnTimeout(false, services.waitMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(inTime -> listed.stream()
+                        .flatMap(one -> one.getNow(Optional.empty()).stream())
+                        .sorted(Comparator.comparing(DatabaseView::name))
+                        .toList());
+    }
+
+    /** If this fails, the Reconciler completes the deletion, but keeps the data. */
+    private CompletionStage<Optional<DatabaseView>> deleteWithTenant(String databaseId, boolean purge) {
+        return tellActor(databaseId, true, purge).handle((reply, failure) -> {
+            if (failure != null) {
+                LOG.warn(
+                        "cannot start the deletion of a database: database={} reason={}",
+                        databaseId,
+                        failure.getMessage());
+            }
+            return reply instanceof DatabaseReply.Accepted accepted ? Optional.of(accepted.view()) : Optional.empty();
+        });
+    }
+}

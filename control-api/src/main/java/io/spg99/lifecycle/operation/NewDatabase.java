@@ -1,0 +1,39 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * A request for a database.
+ *
+ * @param settings the others get their defaults, or the values of the database that is copied
+ */
+public record NewDatabase(
+        Target target,
+        Map<DatabaseSetting, String> settings,
+        Optional<SafekeeperGroup> group,
+        Contents contents,
+        boolean start) {
+
+    public static final String GROUP = "safekeeper_group";
+
+    public sealed interface Contents {}
+
+    /** @param importSource if present, an import will fill the database */
+    public record Empty(Optional<String> importSource) implements Contents {}
+
+    public record Branch(From from) implements Contents {}
+
+    /** A branch of a timeline that no database has. */
+    public record Adopted(Copy timeline) implements Contents {}
+
+    /** What SQL asks for. Without a name, the template is {@code template1}. */
+    public record Template(Optional<String> name, boolean isTemplate, boolean allowsConnections) implements Contents {}
+
+    /** @param isNew false if {@link DatabaseOperations#ensure} has found the database */
+    public record Created(DatabaseSpec spec, Applied applied, boolean isNew) {}
+}

@@ -1,0 +1,97 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.gateway.login.AddressRanges;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.database.Lifecycle;
+import io.spg99.settings.DatabaseSetting;
+import java.util.Map;
+import java.util.Optional;
+
+/** Decides what a session may do to the other databases of its tenant. The methods are pure. */
+public final class SessionRules {
+
+    private SessionRules() {}
+
+    /** Returns the reason why this database may neither see the others nor change them. */
+    public static Optional<String> whyAlone(Entry caller) {
+        // The server cannot tell which of the two passwords a session has used.
+        if (caller.ownPassword()) {
+            return Optional.of("This database is a branch with a password of its own, which opens no other database.");
+        }
+        return caller.importing() ? Optional.of("The import into this database is unfinished.") : Optional.empty();
+    }
+
+    static void require(Caller.Session session, Entry target, Use use) {
+        requireReachable(session.database(), target, use.verb());
+        if (use.is(Use.Trait.MANAGED)) {
+            requireManaged(target, use.verb());
+        }
+        Rights.requireUnprotected(target.view(), use);
+        if (use == Use.DELETE && target.attributes().template()) {
+            throw new Refused(
+                    Refused.Kind.IS_TEMPLATE,
+                    "cannot drop a template database",
+                    Map.of(),
+                    new Refused.Words("", "", "Use ALTER DATABASE ... IS_TEMPLATE false first."));
+        }
+    }
+
+    static Refused inUse(String database, String hint) {
+        return new Refused(
+                Refused.Kind.IN_USE,
+                "database \"" + database + "\" is being accessed by other users",
+                Map.of(),
+                new Refused.Words(database, "", hint));
+    }
+
+    /** Otherwise a client could copy or change a database to which it may not connect. */
+    static void requireReachable(Entry caller, Entry other, String action) {
+        if (!AddressRanges.parse(other.addresses()).allowsAllOf(AddressRanges.parse(caller.addresses()))) {
+            throw Refused.denied(
+                    action,
+                    "Database \"%s\" does not allow all client addresses that \"%s\" allows."
+                            .formatted(other.spec().name(), caller.spec().name()),
+                    "Give both databases the same allowed_addresses, or use the API.");
+        }
+    }
+
+    public static boolean isManaged(Entry database) {
+        return Boolean.parseBoolean(
+                DatabaseSetting.SQL_MANAGED.valueIn(database.view().more()));
+    }
+
+    private static void requireManaged(Entry database, String action) {
+        if (!isManaged(database)) {
+            String name = database.spec().name();
+            throw Refused.denied(
+                    action,
+                    "Database \"" + name + "\" was not created by SQL.",
+                    "Allow it with 'spg99 db set %s/%s --sql-managed on', or use the API."
+                            .formatted(database.spec().tenant(), name));
+        }
+    }
+
+    static boolean isBeingDeleted(DatabaseRow database) {
+        return database.state().equals(Lifecycle.DELETING.word());
+    }
+
+    public static String localeOf(Entry database) {
+        return DatabaseSetting.LOCALE.valueIn(database.view().more());
+    }
+
+    /** A copy keeps its template's indexes, so it cannot have another order. */
+    static void requireLocaleOf(Entry template, Optional<String> wanted) {
+        if (wanted.isPresent() && !wanted.get().equals(localeOf(template))) {
+            throw new Refused(
+                    Refused.Kind.INVALID,
+                    "new collation (%s) is incompatible with the collation of the template database (%s)"
+                            .formatted(wanted.get(), localeOf(template)),
+                    Map.of(),
+                    new Refused.Words(
+                            "",
+                            "",
+                            "Use the same collation as in the template database, or use template0 as template."));
+        }
+    }
+}

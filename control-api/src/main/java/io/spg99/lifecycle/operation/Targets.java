@@ -1,0 +1,89 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.DeletedRows;
+import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.catalog.Tenant;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Finds the tenant and the database that a request names, and checks that its caller may use them. */
+public record Targets(Catalog catalog) {
+
+    /** Fails in the same way if the tenant does not exist and if the caller does not see it. */
+    public CompletionStage<Tenant> tenant(Caller caller, String nameOrId) {
+        CompletionStage<Optional<Tenant>> found = switch (caller) {
+            case Caller.Key holder ->
+                catalog.tenants()
+                        .find(nameOrId)
+                        .thenApply(any -> any.filter(tenant -> holder.key().sees(tenant.id())));
+            case Caller.Session session -> ifNamed(session.tenant(), nameOrId);
+            case Caller.FirstLogin login -> ifNamed(login.widest().tenant(), nameOrId);
+        };
+        return found.thenApply(tenant -> tenant.orElseThrow(Refused::noTenant));
+    }
+
+    private static CompletionStage<Optional<Tenant>> ifNamed(Tenant own, String name) {
+        return completedStage(Optional.of(own).filter(tenant -> tenant.name().equals(name)));
+    }
+
+    /** Fails unless the caller may get at the database's contents. */
+    public CompletionStage<Found> contents(Caller.Key caller, Target target) {
+        return find(caller, target, Use.READ)
+                .thenCompose(found -> BranchKeyRules.requireCurrent(catalog, caller.key(), found.row())
+                        .thenApply(current -> found));
+    }
+
+    /** A branch key also finds a branch that lacks the required script, so this is for uses that reveal no contents. */
+    public CompletionStage<Found> find(Caller caller, Target target, Use use) {
+        return lookUp(caller, target, use)
+                .thenApply(found -> found.orElseThrow(() -> Refused.noDatabase(target.database())));
+    }
+
+    CompletionStage<Optional<Found>> lookUp(Caller caller, Target target, Use use) {
+        return tenant(caller, target.tenant())
+                .thenCompose(tenant -> (caller instanceof Caller.Session session
+                                ? sibling(session, target.database(), use)
+                                : visible(caller.apiKey().orElseThrow(), tenant, target.database(), use))
+                        .thenApply(row -> row.map(seen -> new Found(tenant, seen))));
+    }
+
+    private CompletionStage<Optional<DatabaseRow>> visible(ApiKey key, Tenant tenant, String nameOrId, Use use) {
+        return catalog.databases()
+                .find(tenant.id(), nameOrId)
+                .thenCompose(row -> BranchKeyRules.visible(catalog, key, row))
+                .thenApply(row -> {
+                    row.ifPresent(seen -> Rights.requireUnprotected(seen.shown(), use));
+                    return row;
+                });
+    }
+
+    /** A database that is being deleted exists only for a statement that drops it, which then waits. */
+    private CompletionStage<Optional<DatabaseRow>> sibling(Caller.Session session, String name, Use use) {
+        return catalog.siblings().named(session.tenant().id(), name).thenApply(found -> {
+            Optional<Entry> present = found.filter(entry -> !SessionRules.isBeingDeleted(entry.row()));
+            present.ifPresent(entry -> SessionRules.require(session, entry, use));
+            return (use == Use.DELETE ? found : present).map(Entry::row);
+        });
+    }
+
+    /** Returns the last deleted database that the target names, and notes its names for the audit log. */
+    CompletionStage<Optional<DatabaseRow>> lastDeleted(Caller caller, Target target) {
+        DeletedRows.Filter named = new DeletedRows.Filter(
+                caller.apiKey().orElseThrow().tenantId(),
+                Optional.of(target.tenant()),
+                Optional.of(target.database()),
+                Optional.empty());
+        return catalog.deleted().list(named, 1, 0).thenApply(page -> {
+            Optional<DatabaseRow> found = page.items().stream().findFirst();
+            found.map(DatabaseRow::spec)
+                    .ifPresent(
+                            spec -> caller.audit().concerns(spec.tenantId(), spec.tenant(), Optional.of(spec.name())));
+            return found;
+        });
+    }
+}

@@ -1,0 +1,274 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.operation.Audit;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.Change;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.From;
+import io.spg99.lifecycle.operation.NewDatabase;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Target;
+import io.spg99.settings.DatabaseSetting;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.aggregator.ArgumentsAccessor;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Runs every operation for every kind of caller, over a real catalog. The branches "protected", "masked" and "deleted"
+ * belong to the branch key, and have {@code sql_managed}. Any other name but "parent" is a reserved one, which a
+ * creation, a rename and an undelete try to give to a database.
+ */
+class OperationRulesTest {
+
+    private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final TestApi API = TestApi.serve(SERVICES, ROOT);
+    private static final DatabaseOperations OPERATIONS = API.operations(SERVICES);
+    private static final List<String> EXISTING = List.of("parent", "protected", "masked", "deleted");
+    private static final AtomicInteger TENANTS = new AtomicInteger();
+
+    /** A refusal changes nothing, so the same tenant serves until an operation succeeds. */
+    private static Optional<Fixture> unchanged = Optional.empty();
+
+    private enum Who {
+        GLOBAL,
+        ACCOUNT,
+        TENANT,
+        OTHER_TENANT,
+        BRANCHES,
+        OWNER,
+        OTHER_ROLE
+    }
+
+    private record Fixture(Tenant tenant, String parentId) {
+
+        static Fixture create() {
+            Tenant tenant = get(SERVICES.catalog().tenants().create("t" + TENANTS.incrementAndGet()))
+                    .tenant();
+            Fixture fixture = new Fixture(
+                    tenant,
+                    API.send("PUT", "/v2/tenants/" + tenant.name() + "/dbs/parent", "{}")
+                            .text("id"));
+            Caller root = fixture.caller(Who.GLOBAL, new CountingAudit());
+            get(SERVICES.catalog().keyBranches().require(fixture.parentId(), Optional.of("DELETE FROM secret")));
+            for (String name : List.of("protected", "masked", "deleted")) {
+                get(OPERATIONS.create(
+                        fixture.caller(Who.BRANCHES, new CountingAudit()),
+                        fixture.copy(name, new NewDatabase.Branch(from("parent")))));
+                get(OPERATIONS.change(
+                        root,
+                        fixture.set(
+                                name,
+                                Map.of(
+                                        DatabaseSetting.SQL_MANAGED,
+                                        "true",
+                                        DatabaseSetting.PROTECTED,
+                                        String.valueOf(name.equals("protected"))))));
+            }
+            get(OPERATIONS.delete(root, new DatabaseOperations.Delete(fixture.target("deleted"), true, false, false)));
+            return fixture;
+        }
+
+        Target target(String database) {
+            return new Target(tenant.name(), database);
+        }
+
+        NewDatabase copy(String name, NewDatabase.Contents contents) {
+            return new NewDatabase(target(name), Map.of(), Optional.empty(), contents, false);
+        }
+
+        Change set(String name, Map<DatabaseSetting, String> values) {
+            return new Change.Settings(target(name), values, Optional.empty(), Optional.empty());
+        }
+
+        Caller caller(Who who, Audit audit) {
+            return switch (who) {
+                case GLOBAL -> key(Scope.GLOBAL, Optional.empty(), audit);
+                case ACCOUNT -> key(Scope.ACCOUNT, Optional.empty(), audit);
+                case TENANT -> key(Scope.TENANT, Optional.of(tenant.id()), audit);
+                case OTHER_TENANT -> key(Scope.TENANT, Optional.of("another"), audit);
+                case BRANCHES -> key(Scope.BRANCHES, Optional.of(tenant.id()), audit);
+                case OWNER -> session(tenant.pgUser(), audit);
+                case OTHER_ROLE -> session("reader", audit);
+            };
+        }
+
+        private Caller key(Scope scope, Optional<String> tenantId, Audit audit) {
+            return new Caller.Key(
+                    new ApiKey(
+                            "id",
+                            "name",
+                            scope,
+                            tenantId,
+                            tenantId,
+                            EnumSet.allOf(Permission.class),
+                            Instant.EPOCH,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.of(new ApiKey.Parent(parentId, "parent"))
+                                    .filter(parent -> scope == Scope.BRANCHES)),
+                    Optional.empty(),
+                    audit);
+        }
+
+        private Caller session(String role, Audit audit) {
+            return new Caller.Session(
+                    get(SERVICES.catalog().siblings().withId(parentId)).orElseThrow(),
+                    role,
+                    UUID.randomUUID().toString(),
+                    false,
+                    audit);
+        }
+
+        CompletionStage<?> run(String request, String name, Caller caller) {
+            boolean reserved = !EXISTING.contains(name);
+            boolean bySql = caller instanceof Caller.Session;
+            String source = reserved ? "parent" : name;
+            String newName = reserved ? name : "new";
+            return switch (request) {
+                case "create" ->
+                    OPERATIONS.create(
+                            caller,
+                            copy(
+                                    newName,
+                                    bySql
+                                            ? new NewDatabase.Template(Optional.of(source), false, true)
+                                            : new NewDatabase.Branch(from(source))));
+                case "change" ->
+                    OPERATIONS.change(
+                            caller,
+                            bySql
+                                    ? new Change.Flags(
+                                            target(name), Optional.empty(), Optional.of(false), Optional.empty())
+                                    : set(name, Map.of(DatabaseSetting.IDLE_TIMEOUT, "1h")));
+                case "rename" ->
+                    OPERATIONS.rename(
+                            caller, new DatabaseOperations.Rename(target(reserved ? "masked" : name), newName));
+                case "delete", "purge" ->
+                    OPERATIONS.delete(
+                            caller, new DatabaseOperations.Delete(target(name), true, request.equals("purge"), false));
+                case "undelete" ->
+                    OPERATIONS.undelete(
+                            caller,
+                            new DatabaseOperations.Undelete(
+                                    target(reserved ? "deleted" : name), Optional.of(newName), Optional.empty()));
+                case "restore" ->
+                    OPERATIONS.restore(
+                            caller,
+                            new DatabaseOperations.Restore(
+                                    target(name), Optional.empty(), Optional.of(from("parent"))));
+                default -> throw new IllegalArgumentException(request);
+            };
+        }
+
+        /** Returns what users see of the tenant's databases, also of the deleted ones. */
+        String lists() {
+            String dbs = "/v2/tenants/" + tenant.name() + "/dbs";
+            return API.get(dbs).body() + API.get(dbs + "?deleted=true").body();
+        }
+    }
+
+    @BeforeAll
+    static void keepDeleted() {
+        ((FakeDatabases) SERVICES.databases()).keeps = id -> CompletableFuture.completedStage(true);
+    }
+
+    @AfterAll
+    static void stop() {
+        API.close();
+        SERVICES.catalog().close();
+    }
+
+    private static <T> T get(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    private static From from(String database) {
+        return new From(Optional.of(database), Moment.NOW, false, Optional.empty());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # request | name      | global key    | account key   | tenant key    | other tenant  | branch key    | SQL as owner  | other role
+            create    | parent    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
+            create    | protected | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
+            create    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
+            create    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
+            create    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN
+            create    | postgres  | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
+            create    | template0 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
+            create    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
+            change    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            change    | protected | ok            | ok            | ok            | NOT_FOUND     | ok            | PROTECTED     | FORBIDDEN
+            change    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
+            change    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
+            change    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
+            rename    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            rename    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | FORBIDDEN     | PROTECTED     | FORBIDDEN
+            rename    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
+            rename    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | NOT_FOUND     | FORBIDDEN
+            rename    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN     | RESERVED_NAME | FORBIDDEN
+            rename    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
+            delete    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            delete    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | PROTECTED     | PROTECTED     | FORBIDDEN
+            delete    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
+            delete    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
+            delete    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
+            purge     | protected | PROTECTED     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            purge     | masked    | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            purge     | deleted   | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            undelete  | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            undelete  | masked    | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            undelete  | deleted   | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            undelete  | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            undelete  | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            restore   | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
+            restore   | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | CONFLICT      | FORBIDDEN     | FORBIDDEN
+            restore   | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | FORBIDDEN     | FORBIDDEN
+            restore   | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN
+            restore   | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN
+            """)
+    void eachCallerGetsItsOutcomeAndARefusalChangesNothing(ArgumentsAccessor row) {
+        int column = 2;
+        for (Who who : Who.values()) {
+            Fixture fixture = unchanged.orElseGet(Fixture::create);
+            unchanged = Optional.empty();
+            String before = fixture.lists();
+            CountingAudit audit = new CountingAudit();
+
+            Optional<Refused> refused = get(fixture.run(row.getString(0), row.getString(1), fixture.caller(who, audit))
+                    .handle((result, failure) -> Optional.ofNullable(failure).map(Refused::from)));
+
+            assertEquals(
+                    row.getString(column++),
+                    refused.map(why -> why.kind().name()).orElse("ok"),
+                    who + ": " + refused);
+            assertEquals(1, audit.recorded.get(), who::name);
+            if (refused.isPresent()) {
+                assertEquals(before, fixture.lists(), who::name);
+                unchanged = Optional.of(fixture);
+            }
+        }
+    }
+}

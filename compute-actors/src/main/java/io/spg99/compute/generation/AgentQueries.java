@@ -23,8 +23,12 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The SQL that the agent runs in a generation's server, over its Unix socket. Every method blocks. */
-final class AgentQueries {
+/**
+ * The SQL that the agent runs in a generation's server, over its Unix socket. Every method blocks.
+ *
+ * @param countsStatements whether servers collect statistics of executed statements
+ */
+record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatements) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
@@ -46,17 +50,6 @@ final class AgentQueries {
     @FunctionalInterface
     private interface Connector {
         Connection connect() throws SQLException;
-    }
-
-    private final RunDirectory run;
-    private final StartFiles images;
-    private final boolean countsStatements;
-
-    /** @param countsStatements whether servers collect statistics of executed statements */
-    AgentQueries(RunDirectory run, StartFiles images, boolean countsStatements) {
-        this.run = run;
-        this.images = images;
-        this.countsStatements = countsStatements;
     }
 
     /** Applies the managed configuration, and restores or removes the logical slots. */

@@ -25,13 +25,11 @@ record AgentStatus(
 
     /** @param cache empty if nothing is read through */
     static AgentStatus of(GenerationSpec spec, Lsn snapshot, Optional<ReadThroughFigures> cache) {
+        Profile profile = spec.profile();
+        String timeline = spec.base().timeline().value();
+        ReadThroughFigures figures = cache.orElse(ReadThroughFigures.NONE);
         return new AgentStatus(
-                spec.generation(),
-                spec.profile().name(),
-                spec.base().timeline().value(),
-                snapshot,
-                spec.profile().cacheLimitBytes(),
-                cache.orElse(ReadThroughFigures.NONE));
+                spec.generation(), profile.name(), timeline, snapshot, profile.cacheLimitBytes(), figures);
     }
 
     String json() {

@@ -13,8 +13,11 @@ import org.slf4j.LoggerFactory;
 /**
  * The commit that brings a writer's last WAL to the quorum in a handoff. Clients wait during that commit, so its
  * connection is opened, and its backend's caches are filled, in advance. Every method blocks.
+ *
+ * @param oldestTransaction the age of the oldest client transaction when the connection was opened; empty if none ran
  */
-final class FinalCommit implements AutoCloseable {
+record FinalCommit(Connection connection, SequenceValues sequences, Optional<Duration> oldestTransaction)
+        implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(FinalCommit.class);
 
@@ -29,16 +32,6 @@ final class FinalCommit implements AutoCloseable {
     /** This commit waits for two Safekeepers. They then have all earlier WAL, including asynchronous commits. */
     private static final String LAST =
             "SET synchronous_commit = on; SELECT pg_logical_emit_message(true, 'spg99', 'the end')";
-
-    private final Connection connection;
-    private final SequenceValues sequences;
-    private final Optional<Duration> oldestTransaction;
-
-    private FinalCommit(Connection connection, SequenceValues sequences, Optional<Duration> oldestTransaction) {
-        this.connection = connection;
-        this.sequences = sequences;
-        this.oldestTransaction = oldestTransaction;
-    }
 
     /** @param socket the server's Unix socket */
     static FinalCommit open(GenerationSpec spec, Path socket, Path pgdata) throws SQLException {
@@ -58,11 +51,6 @@ final class FinalCommit implements AutoCloseable {
             connection.close();
             throw e;
         }
-    }
-
-    /** The age of the oldest client transaction when the connection was opened; empty if none was running. */
-    Optional<Duration> oldestTransaction() {
-        return oldestTransaction;
     }
 
     /**

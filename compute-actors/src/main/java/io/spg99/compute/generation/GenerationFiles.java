@@ -28,23 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Fills a generation's data directory with data files and WAL, and maintains it while the server runs. */
-final class GenerationFiles {
+record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsUser user, Executor blocking) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
-
-    private final RunDirectory run;
-    private final StartFiles images;
-    private final WalProvider wal;
-    private final OsUser user;
-    private final Executor blocking;
-
-    GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsUser user, Executor blocking) {
-        this.run = run;
-        this.images = images;
-        this.wal = wal;
-        this.user = user;
-        this.blocking = blocking;
-    }
 
     /** Finds and holds the snapshot from which a replica starts. Blocks. */
     ReplicaSnapshot chooseForReplica(GenerationSpec spec, InstantSource clock) throws IOException {
@@ -211,12 +197,13 @@ final class GenerationFiles {
 
     static PgWalDirectory walDirectory(RunDirectory run, GenerationSpec spec, Recovery recovery, Lsn redo) {
         int segmentSize = spec.base().segmentSize();
+        Lsn start = redo.segmentStart(segmentSize);
         return new PgWalDirectory(
                 run.pgWal(spec),
                 spec.base().systemIdentifier(),
                 segmentSize,
                 recovery.history(),
-                redo.segmentStart(segmentSize),
+                start,
                 recovery.end());
     }
 }

@@ -27,58 +27,27 @@ import org.slf4j.LoggerFactory;
  * <p>With the guard, a server is launched before its files are complete and is <em>held</em>: it pauses once before
  * it listens, until {@link #proceed}, and once before it recovers, until {@link #recover}. Without the guard, a
  * server is launched when its WAL is there, and the agent promotes it.
+ *
+ * @param guarded whether servers load the guard, which protects commits (W8) and lets a server be held
  */
-final class PostgresLauncher {
+record PostgresLauncher(
+        ServerPrograms programs,
+        OsUser user,
+        StartFiles images,
+        RunDirectory run,
+        ServerLogs logs,
+        ComputeSettings settings,
+        Optional<Cgroups> limits,
+        MemoryLimit memory,
+        LimitsLibrary writeLimits,
+        boolean guarded,
+        TlsFiles tls,
+        Confinement confinement) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
     /** PostgreSQL's startup process logs this as soon as it runs. */
     private static final String RECOVERING = "entering standby mode";
-
-    private final ServerPrograms programs;
-    private final OsUser user;
-    private final StartFiles images;
-    private final RunDirectory run;
-    private final ServerLogs logs;
-    private final ComputeSettings settings;
-    private final Optional<Cgroups> limits;
-    private final MemoryLimit memory;
-    private final LimitsLibrary writeLimits;
-    private final boolean guarded;
-    private final TlsFiles tls;
-    private final Confinement confinement;
-
-    PostgresLauncher(
-            ServerPrograms programs,
-            OsUser user,
-            StartFiles images,
-            RunDirectory run,
-            ServerLogs logs,
-            ComputeSettings settings,
-            Optional<Cgroups> limits,
-            MemoryLimit memory,
-            LimitsLibrary writeLimits,
-            boolean guarded,
-            TlsFiles tls,
-            Confinement confinement) {
-        this.programs = programs;
-        this.user = user;
-        this.images = images;
-        this.run = run;
-        this.logs = logs;
-        this.settings = settings;
-        this.limits = limits;
-        this.memory = memory;
-        this.writeLimits = writeLimits;
-        this.guarded = guarded;
-        this.tls = tls;
-        this.confinement = confinement;
-    }
-
-    /** Whether servers load the guard, which protects commits (W8) and lets a server be held. */
-    boolean guarded() {
-        return guarded;
-    }
 
     /** Returns the build that runs the timelines of this base image. May block. */
     PostgresBinaries programs(String image) throws IOException {

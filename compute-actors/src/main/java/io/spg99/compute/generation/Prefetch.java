@@ -7,13 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 
 /** A read that mostly waits for storage, and so runs in parallel with the step that will need its result. */
-final class Prefetch<T> {
-
-    private final FutureTask<T> task;
-
-    private Prefetch(FutureTask<T> task) {
-        this.task = task;
-    }
+record Prefetch<T>(FutureTask<T> task) {
 
     /** @param read must not write anything, because it is not interrupted when its generation ends */
     static <T> Prefetch<T> start(Executor executor, Callable<T> read) {

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -93,23 +94,17 @@ public final class ReplicaServer {
         files.announceHistory(spec, from);
         wal = Optional.of(node.standbyLauncher().follow(spec, from));
 
-        Map<String, String> parameters = Map.of(
-                "recovery_target_timeline",
-                "latest",
-                "max_standby_archive_delay",
-                maxStandbyDelay.toMillis() + "ms",
-                // A statement can wait for a lock of the writer while replay waits for that statement. PostgreSQL
-                // does not detect this deadlock.
-                "lock_timeout",
-                "5s",
-                // A hot standby needs as many as any writer whose WAL it replays.
-                "max_wal_senders",
-                Integer.toString(SlotLibrary.WAL_SENDERS),
-                // Nothing advances the Safekeepers' slot here, so it would keep all WAL.
-                "max_slot_wal_keep_size",
-                "0",
-                "wal_keep_size",
-                "0");
+        Map<String, String> parameters = new HashMap<>();
+        parameters.put("recovery_target_timeline", "latest");
+        parameters.put("max_standby_archive_delay", maxStandbyDelay.toMillis() + "ms");
+        // A statement can wait for a lock of the writer while replay waits for that statement. PostgreSQL
+        // does not detect this deadlock.
+        parameters.put("lock_timeout", "5s");
+        // A hot standby needs as many as any writer whose WAL it replays.
+        parameters.put("max_wal_senders", Integer.toString(SlotLibrary.WAL_SENDERS));
+        // Nothing advances the Safekeepers' slot here, so it would keep all WAL.
+        parameters.put("max_slot_wal_keep_size", "0");
+        parameters.put("wal_keep_size", "0");
         node.logs().isReplicaOf(spec, databaseId);
         PostgresProcess started = node.standbyLauncher().launch(spec, from, port, parameters, position -> {});
         process = Optional.of(started);

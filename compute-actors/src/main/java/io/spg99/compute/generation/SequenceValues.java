@@ -15,8 +15,10 @@ import java.util.stream.Collectors;
 /**
  * Writes the last values of sequences to the WAL. PostgreSQL logs a value that is up to 32 ahead. The next generation
  * starts from the WAL, and would continue from that value. Every method blocks.
+ *
+ * @param connection to the tenant's database, with a lock timeout
  */
-final class SequenceValues {
+record SequenceValues(Connection connection, Path pgdata) {
 
     /** The names of this many sequences are in memory at a time. */
     private static final int PAGE = 2000;
@@ -53,15 +55,6 @@ final class SequenceValues {
      * @param write writes the last value, if PostgreSQL has logged a later one
      */
     private record Sequence(long oid, String file, String lock, String write) {}
-
-    private final Connection connection;
-    private final Path pgdata;
-
-    /** @param connection to the tenant's database, with a lock timeout */
-    SequenceValues(Connection connection, Path pgdata) {
-        this.connection = connection;
-        this.pgdata = pgdata;
-    }
 
     /** Fills the backend's caches, so that {@link #write} is quicker. */
     void prepare() throws SQLException {

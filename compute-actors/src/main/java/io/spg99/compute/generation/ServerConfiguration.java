@@ -22,24 +22,11 @@ import java.util.stream.Stream;
 /**
  * The configuration files of a server, written whole: nothing is inherited from an image or an earlier run. What differs from
  * one generation to the next is who may connect; its port and its directories are settings it is started with.
+ *
+ * @param preloaded libraries, the guard first: paths, or names of PostgreSQL's own
  */
-final class ServerConfiguration {
-
-    private final ComputeSettings settings;
-    private final OsUser user;
-    private final List<String> preloaded;
-    private final MemoryLimit memory;
-    private final TlsFiles tls;
-
-    /** @param preloaded libraries, the guard first: paths, or names of PostgreSQL's own */
-    ServerConfiguration(
-            ComputeSettings settings, OsUser user, List<String> preloaded, MemoryLimit memory, TlsFiles tls) {
-        this.settings = settings;
-        this.user = user;
-        this.preloaded = preloaded;
-        this.memory = memory;
-        this.tls = tls;
-    }
+record ServerConfiguration(
+        ComputeSettings settings, OsUser user, List<String> preloaded, MemoryLimit memory, TlsFiles tls) {
 
     /** Whether PostgreSQL counts what statements take. */
     boolean countsStatements() {

@@ -4,6 +4,7 @@ import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.thread.IoSupplier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -24,11 +25,6 @@ final class ServerProvisioner implements AutoCloseable {
      * @param files the files that are still to be written
      */
     record Directory(Optional<PostgresProcess> held, int port, StartFiles.Chosen files) {}
-
-    @FunctionalInterface
-    interface Ports {
-        int free() throws IOException;
-    }
 
     private final RunDirectory run;
     private final StartFiles images;
@@ -65,20 +61,17 @@ final class ServerProvisioner implements AutoCloseable {
     }
 
     /** Creates the directory, with the control file of the timeline's newest snapshot. Blocks. */
-    Directory provision(GenerationSpec spec, Ports ports) throws IOException {
+    Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort) throws IOException {
+        long cacheLimit = spec.profile().cacheLimitBytes();
         return provision(
                 spec,
-                ports,
-                () -> images.choose(
-                        spec.image(),
-                        spec.base(),
-                        spec.generation(),
-                        spec.previous(),
-                        spec.profile().cacheLimitBytes()));
+                freePort,
+                () -> images.choose(spec.image(), spec.base(), spec.generation(), spec.previous(), cacheLimit));
     }
 
     /** Creates the directory, with the control file of the snapshot that {@code choose} returns. Blocks. */
-    Directory provision(GenerationSpec spec, Ports ports, Callable<StartFiles.Chosen> choose) throws IOException {
+    Directory provision(GenerationSpec spec, IoSupplier<Integer> freePort, Callable<StartFiles.Chosen> choose)
+            throws IOException {
         PostgresBinaries programs = launcher.programs(spec.image());
         Prefetch<StartFiles.Chosen> choice = Prefetch.start(blocking, choose);
         Path pgdata = run.pgdata(spec);
@@ -101,7 +94,7 @@ final class ServerProvisioner implements AutoCloseable {
         }
         try {
             configuration.writeAccess(spec, pgdata);
-            int port = ports.free();
+            int port = freePort.get();
             if (server.isPresent()) {
                 server.get().logTo(logs.sink(spec));
                 launcher.proceed(server.get(), spec, port);

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.thread.IoSupplier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -97,21 +98,16 @@ record ServerUsage(Duration cpu, long memory) {
                     .toList();
         } catch (NoSuchFileException e) {
             // Not every kernel is built with it. This goes through all processes.
-            return ProcessHandle.of(pid)
-                    .map(parent -> parent.children()
-                            .map(child -> Long.toString(child.pid()))
-                            .toList())
-                    .orElse(List.of());
+            return ProcessHandle.of(pid).stream()
+                    .flatMap(ProcessHandle::children)
+                    .map(child -> Long.toString(child.pid()))
+                    .toList();
         }
     }
 
-    private interface Figure {
-        long read() throws IOException;
-    }
-
-    private static long orGone(Figure figure) {
+    private static long orGone(IoSupplier<Long> figure) {
         try {
-            return figure.read();
+            return figure.get();
         } catch (IOException e) {
             return 0; // it has ended meanwhile: the next time its processor time is in its parent's
         }

@@ -18,7 +18,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Starts the standby of a candidate or a replica, feeds it the writer's WAL, and promotes a candidate's. */
-final class StandbyLauncher {
+record StandbyLauncher(
+        PostgresLauncher launcher,
+        WalProvider wal,
+        OsUser user,
+        RunDirectory run,
+        ServerLogs logs,
+        ComputeSettings settings) {
 
     /** The startup process logs this at every check that finds no WAL. */
     private static final String WAITING = "LOG:  waiting for WAL to become available";
@@ -37,28 +43,6 @@ final class StandbyLauncher {
      * the standby never logs some positions at the end of a page.
      */
     private static final Duration REPLAY_WAIT = Duration.ofMillis(100);
-
-    private final PostgresLauncher launcher;
-    private final WalProvider wal;
-    private final OsUser user;
-    private final RunDirectory run;
-    private final ServerLogs logs;
-    private final ComputeSettings settings;
-
-    StandbyLauncher(
-            PostgresLauncher launcher,
-            WalProvider wal,
-            OsUser user,
-            RunDirectory run,
-            ServerLogs logs,
-            ComputeSettings settings) {
-        this.launcher = launcher;
-        this.wal = wal;
-        this.user = user;
-        this.run = run;
-        this.logs = logs;
-        this.settings = settings;
-    }
 
     /** Starts streaming the writer's WAL into {@code pg_wal}, from the end of {@code recovery}. */
     WalProvider.Following follow(GenerationSpec spec, Recovery recovery) {

@@ -552,11 +552,8 @@ public final class BaseImages implements StartFiles, AutoCloseable {
 
     /** A native copy, with owners; the files' blocks are shared where the file system can do that. */
     private static void copy(Path from, Path to) throws IOException {
-        Programs.run(
-                List.of(tool("cp"), "-a", "--reflink=auto", from.toString(), to.toString()),
-                PostgresProcess.environment(),
-                "",
-                COPY_DEADLINE);
+        List<String> command = List.of(tool("cp"), "-a", "--reflink=auto", from.toString(), to.toString());
+        Programs.run(command, PostgresProcess.environment(), "", COPY_DEADLINE);
     }
 
     private static String tool(String name) throws IOException {

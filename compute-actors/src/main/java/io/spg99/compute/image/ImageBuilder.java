@@ -21,7 +21,7 @@ import java.util.HexFormat;
 import java.util.List;
 
 /** Makes a base image: initdb, then the first databases, the extension and roles in single-user mode. */
-final class ImageBuilder {
+record ImageBuilder(PostgresBinaries binaries, OsUser user) {
 
     private static final Duration DEADLINE = Duration.ofMinutes(2);
 
@@ -76,14 +76,6 @@ final class ImageBuilder {
             "SELECT pg_create_physical_replication_slot('" + WriterNames.QUORUM_SLOT + "', true)",
             // What follows in the next segment is the shutdown checkpoint.
             "SELECT pg_switch_wal()");
-
-    private final PostgresBinaries binaries;
-    private final OsUser user;
-
-    ImageBuilder(PostgresBinaries binaries, OsUser user) {
-        this.binaries = binaries;
-        this.user = user;
-    }
 
     /** Makes the image's files in {@code pgdata}, which must not exist; its parent must be the PostgreSQL user's. */
     ImageInfo build(String key, Path pgdata) throws ImageBuildException {

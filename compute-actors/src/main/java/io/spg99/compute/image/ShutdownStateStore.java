@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * The state is one object, {@code timelines/<id>/estate/<end>-<generation>}. Only a generation that begins at exactly
  * that end of the WAL can use it.
  */
-final class ShutdownStateStore {
+record ShutdownStateStore(ObjectStore objects, TimelineId timeline, Optional<ReadThroughCaches> caches) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShutdownStateStore.class);
 
@@ -61,18 +61,8 @@ final class ShutdownStateStore {
     /** Of the statistics: those of some 300,000 tables and indexes. */
     private static final long MOST_STATISTICS_BYTES = 128 << 20;
 
-    private final ObjectStore objects;
-    private final String prefix;
-    private final Optional<ReadThroughCaches> caches;
-
-    ShutdownStateStore(ObjectStore objects, TimelineId timeline, Optional<ReadThroughCaches> caches) {
-        this.objects = objects;
-        this.caches = caches;
-        this.prefix = PageKeys.shutdownStates(timeline);
-    }
-
     private String key(int generation, Lsn end) {
-        return prefix + "%016X-%08X".formatted(end.value(), generation);
+        return PageKeys.shutdownStates(timeline) + "%016X-%08X".formatted(end.value(), generation);
     }
 
     /**
@@ -81,7 +71,7 @@ final class ShutdownStateStore {
      */
     void save(int generation, Lsn end, byte[] wal, Path pgdata) throws IOException {
         String key = key(generation, end);
-        List<String> before = objects.list(prefix);
+        List<String> before = objects.list(PageKeys.shutdownStates(timeline));
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (TarArchiveOutputStream tar = new TarArchiveOutputStream(CheckedZstd.compress(bytes))) {
             Path statistics = pgdata.resolve(STATISTICS);

@@ -229,12 +229,8 @@ public final class SnapshotFiles implements StartFiles {
         PgControl control = PgControl.read(pgdata);
         if (control.systemIdentifier() == base.systemIdentifier()
                 && control.checkpoint().isAfter(base.end())) {
-            shutdownStates(base)
-                    .save(
-                            control.timeline(),
-                            control.shutdownEnd(),
-                            PgWalDirectory.shutdownCheckpoint(pgdata, control),
-                            pgdata);
+            byte[] checkpoint = PgWalDirectory.shutdownCheckpoint(pgdata, control);
+            shutdownStates(base).save(control.timeline(), control.shutdownEnd(), checkpoint, pgdata);
         }
     }
 

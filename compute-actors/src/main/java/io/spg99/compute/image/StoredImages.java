@@ -21,17 +21,11 @@ import org.slf4j.LoggerFactory;
  * images/&lt;key&gt;.tar.zst.copy   put by the first that reads the other
  * </pre>
  */
-final class StoredImages {
+record StoredImages(ObjectStore objects) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoredImages.class);
 
     private static final Pattern NAME = Pattern.compile("images/(.+)\\.tar\\.zst(?:\\.copy)?");
-
-    private final ObjectStore objects;
-
-    StoredImages(ObjectStore objects) {
-        this.objects = objects;
-    }
 
     private enum Condition {
         SOUND,

@@ -15,21 +15,13 @@ import java.util.stream.Stream;
 /**
  * A base image without its relations: some twenty small files, kept in memory. The relations are 650 files, which take longer to copy than
  * PostgreSQL to start, and of which a start reads a few blocks; in a thin directory they are read where the image lies.
+ *
+ * @param directories parents first
  */
-final class ThinImage {
+record ThinImage(List<String> directories, Map<String, byte[]> files) {
 
     /** In a thin directory: it is renamed between being laid out and its use. */
     private static final String MARK = "spg99_thin";
-
-    /** Parents first. */
-    private final List<String> directories;
-
-    private final Map<String, byte[]> files;
-
-    private ThinImage(List<String> directories, Map<String, byte[]> files) {
-        this.directories = directories;
-        this.files = files;
-    }
 
     /** @param image the files of a base image */
     static ThinImage of(Path image) throws IOException {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /** The agent's SQL for slots, in a session in its own database. {@code slots.sql} has the schema. All methods block. */
-final class SlotSession {
+record SlotSession(Connection connection) {
 
     private static final String COLUMNS =
             "name, plugin, two_phase, two_phase_at, failover, restart_lsn, confirmed_flush, catalog_xmin";
@@ -32,12 +32,6 @@ final class SlotSession {
     @FunctionalInterface
     private interface RowReader<T> {
         T read(ResultSet row) throws SQLException;
-    }
-
-    private final Connection connection;
-
-    SlotSession(Connection connection) {
-        this.connection = connection;
     }
 
     // The schema and the owner's attribute

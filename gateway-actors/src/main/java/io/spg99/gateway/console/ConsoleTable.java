@@ -35,14 +35,7 @@ public final class ConsoleTable {
             case POOLS -> pools.forEach(pool -> rows.add(pool(pool)));
             case CLIENTS -> pools.forEach(pool -> pool.clients().forEach(client -> rows.add(client(pool, client))));
             case SERVERS -> pools.forEach(pool -> pool.servers().forEach(server -> rows.add(server(pool, server))));
-            case STATS ->
-                pools.forEach(pool -> rows.add(List.of(
-                        pool.database(),
-                        pool.user(),
-                        pool.transactions(),
-                        pool.received(),
-                        pool.sent(),
-                        pool.waitMicros())));
+            case STATS -> pools.forEach(pool -> rows.add(statistics(pool)));
             case DATABASES -> pools.forEach(pool -> rows.add(database(pool)));
             case LEASES ->
                 pools.forEach(pool -> pool.lease()
@@ -117,6 +110,11 @@ public final class ConsoleTable {
                 server.backend(),
                 server.client(),
                 server.generation());
+    }
+
+    private static List<Object> statistics(PoolLook pool) {
+        return List.of(
+                pool.database(), pool.user(), pool.transactions(), pool.received(), pool.sent(), pool.waitMicros());
     }
 
     private static List<Object> database(PoolLook pool) {

@@ -101,6 +101,10 @@ final class GatewayDatabase {
             return new Holder(connections, 0, 0, onlyIfAwake, generation, true);
         }
 
+        Holder with(Count count) {
+            return new Holder(count.connections(), count.waiting(), count.idle(), onlyIfAwake, generation, waits);
+        }
+
         Holder in(int leased) {
             return new Holder(connections, queue, idle, onlyIfAwake, leased, false);
         }
@@ -224,10 +228,8 @@ final class GatewayDatabase {
     private void onCheckout(Checkout checkout) {
         checkouts++;
         Holder before = holders.get(checkout.holder());
-        holders.put(
-                checkout.holder(),
-                Holder.waiting(
-                        checkout.connections(), checkout.onlyIfAwake(), before == null ? 0 : before.generation()));
+        int generation = before == null ? 0 : before.generation();
+        holders.put(checkout.holder(), Holder.waiting(checkout.connections(), checkout.onlyIfAwake(), generation));
         if (lease.isPresent() && !acquiring) {
             grantWaiting(lease.get());
         } else {
@@ -260,15 +262,7 @@ final class GatewayDatabase {
     private void onCount(Count count) {
         Holder holder = holders.get(count.holder());
         if (holder != null) {
-            holders.put(
-                    count.holder(),
-                    new Holder(
-                            count.connections(),
-                            count.waiting(),
-                            count.idle(),
-                            holder.onlyIfAwake(),
-                            holder.generation(),
-                            holder.waits()));
+            holders.put(count.holder(), holder.with(count));
             renewIfChanged();
         }
     }
@@ -386,12 +380,13 @@ final class GatewayDatabase {
         }
         if (lease.isEmpty()) {
             metrics.granted();
+            WriterLocation at = granted.writer();
             LOG.info(
                     "database {}: lease on generation {} at {}:{}",
                     databaseId,
                     granted.generation(),
-                    granted.writer().host(),
-                    granted.writer().port());
+                    at.host(),
+                    at.port());
         }
         acquired();
         Lease next = new Lease(

@@ -179,15 +179,9 @@ public final class GatewayRegistry {
 
     private void onDemand(Demand demand) {
         ActorRef<ReplicaRoutes> replyTo = routers.computeIfAbsent(demand.router(), this::spawnReceiver);
-        leases.demand(
-                demand.databaseId(),
-                new ReplicaDemand(
-                        settings.gateway(),
-                        demand.connections(),
-                        demand.active(),
-                        demand.waiting(),
-                        demand.busy(),
-                        replyTo));
+        ReplicaDemand wanted = new ReplicaDemand(
+                settings.gateway(), demand.connections(), demand.active(), demand.waiting(), demand.busy(), replyTo);
+        leases.demand(demand.databaseId(), wanted);
     }
 
     private ActorRef<ReplicaRoutes> spawnReceiver(Consumer<ReplicaRoutes> router) {

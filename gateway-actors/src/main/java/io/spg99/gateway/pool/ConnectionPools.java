@@ -60,9 +60,6 @@ public final class ConnectionPools {
      * @param drained whether that has been told
      */
     private record Freezing(int generation, int number, Instant until, ActorRef<FreezeEvent> replyTo, boolean drained) {
-        Freezing(int generation, int number, Instant until, ActorRef<FreezeEvent> replyTo) {
-            this(generation, number, until, replyTo, false);
-        }
 
         Freezing whenDrained() {
             return new Freezing(generation, number, until, replyTo, true);
@@ -141,12 +138,9 @@ public final class ConnectionPools {
     /** @param database is told of demand and idleness */
     public static Behavior<PoolsCommand> create(ActorRef<PoolsEvent> database, PoolsSettings settings, Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
-            ConnectionPools pools = new ConnectionPools(
-                    database,
-                    settings,
-                    clock,
-                    timers,
-                    context.messageAdapter(LeaseCommand.Draining.class, PoolsCommand.FromGateway::new));
+            ActorRef<LeaseCommand.Draining> draining =
+                    context.messageAdapter(LeaseCommand.Draining.class, PoolsCommand.FromGateway::new);
+            ConnectionPools pools = new ConnectionPools(database, settings, clock, timers, draining);
             pools.watch();
             return Behaviors.receive(PoolsCommand.class)
                     .onMessage(PoolsCommand.class, pools::onCommand)
@@ -164,8 +158,8 @@ public final class ConnectionPools {
             case PoolsCommand.WriterGone gone -> onWriterGone(gone.reason());
             case PoolsCommand.Ended ended -> goneGeneration = Math.max(goneGeneration, ended.generation());
             case PoolsCommand.Refuse refuse -> onRefuse(refuse.answer());
-            case PoolsCommand.Admit admit -> onAdmit();
-            case PoolsCommand.SetIdleTimeout set -> onSetIdleTimeout(set.idleTimeout());
+            case PoolsCommand.Admit admit -> refusal = Optional.empty();
+            case PoolsCommand.SetIdleTimeout set -> idleTimeout = set.idleTimeout();
             case PoolsCommand.ReportIfIdle report -> reportIfIdle();
             case PoolsCommand.SetServerConnections set -> onSetServerConnections(set.serverConnections());
             case PoolsCommand.GetActivity get -> get.replyTo().tell(activity());
@@ -215,14 +209,10 @@ public final class ConnectionPools {
 
     private void grant(String gateway, ActorRef<LeaseEvent> replyTo, PoolsCommand.WriterReady at) {
         Held before = leases.get(gateway);
-        leases.put(
-                gateway,
-                new Held(
-                        replyTo,
-                        before == null ? Optional.empty() : before.connections(),
-                        before == null ? 0 : before.queue(),
-                        before == null ? 0 : before.idle(),
-                        expiry()));
+        Held held = before == null
+                ? new Held(replyTo, Optional.empty(), 0, 0, expiry())
+                : new Held(replyTo, before.connections(), before.queue(), before.idle(), expiry());
+        leases.put(gateway, held);
         replyTo.tell(granted(at));
         freezing.ifPresent(current -> replyTo.tell(frozen(current)));
         if (before == null) {
@@ -257,14 +247,10 @@ public final class ConnectionPools {
         if (!leases.containsKey(renew.gateway()) && leases.size() + waiting.size() >= settings.maxGateways()) {
             return;
         }
-        changeLeases(() -> leases.put(
-                renew.gateway(),
-                new Held(
-                        renew.replyTo(),
-                        Optional.of(Math.max(0, renew.connections())),
-                        Math.max(0, renew.waiting()),
-                        Math.clamp(renew.idle(), 0, Math.max(0, renew.connections())),
-                        expiry())));
+        int connections = Math.max(0, renew.connections());
+        int idle = Math.clamp(renew.idle(), 0, connections);
+        Held held = new Held(renew.replyTo(), Optional.of(connections), Math.max(0, renew.waiting()), idle, expiry());
+        changeLeases(() -> leases.put(renew.gateway(), held));
     }
 
     private void onFreeze(PoolsCommand.Freeze freeze) {
@@ -275,7 +261,7 @@ public final class ConnectionPools {
         thaw();
         freezes++;
         Freezing next = new Freezing(
-                writer.get().generation(), freezes, clock.instant().plus(freeze.limit()), freeze.replyTo());
+                writer.get().generation(), freezes, clock.instant().plus(freeze.limit()), freeze.replyTo(), false);
         freezing = Optional.of(next);
         leases.values().forEach(held -> held.replyTo().tell(frozen(next)));
         lookIfDrained();
@@ -409,14 +395,6 @@ public final class ConnectionPools {
         waiting.clear();
     }
 
-    private void onAdmit() {
-        refusal = Optional.empty();
-    }
-
-    private void onSetIdleTimeout(Duration timeout) {
-        idleTimeout = timeout;
-    }
-
     private void onDue() {
         watched = Instant.MAX;
         Instant now = clock.instant();
@@ -503,12 +481,9 @@ public final class ConnectionPools {
                 .ifPresent(next -> {
                     watched = next;
                     Duration wait = Duration.between(clock.instant(), next);
+                    Duration limited = wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait;
                     timers.startSingleTimer(
-                            Due.INSTANCE,
-                            Due.INSTANCE,
-                            wait.compareTo(SHORTEST_WAIT) < 0
-                                    ? SHORTEST_WAIT
-                                    : wait.compareTo(LONGEST_WAIT) > 0 ? LONGEST_WAIT : wait);
+                            Due.INSTANCE, limited.compareTo(SHORTEST_WAIT) < 0 ? SHORTEST_WAIT : limited);
                 });
     }
 }

@@ -148,12 +148,10 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private static ChannelFuture channelTo(
             GatewayContext gateway, Lease lease, EventLoop loop, ChannelInboundHandlerAdapter handler) {
         WriterLocation writer = lease.writer();
+        long limitMillis = gateway.settings().times().backendConnect().toMillis();
         Bootstrap bootstrap = new Bootstrap()
                 .group(loop)
-                .option(
-                        ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                        Math.toIntExact(
-                                gateway.settings().times().backendConnect().toMillis()))
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(limitMillis))
                 .option(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, GatewayServer.WATER_MARK);
         Optional<String> socket = writer.socket().filter(path -> Files.isWritable(Path.of(path)));
@@ -170,12 +168,8 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
                 .handler(new ChannelInitializer<SocketChannel>() {
                     @Override
                     protected void initChannel(SocketChannel channel) {
-                        SslHandler tls = gateway.tls()
-                                .backend
-                                .newHandler(
-                                        channel.alloc(),
-                                        gateway.settings().tls().backendName(),
-                                        writer.port());
+                        String name = gateway.settings().tls().backendName();
+                        SslHandler tls = gateway.tls().backend.newHandler(channel.alloc(), name, writer.port());
                         channel.pipeline().addLast(tls, handler);
                     }
                 })

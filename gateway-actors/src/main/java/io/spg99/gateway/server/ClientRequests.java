@@ -317,22 +317,18 @@ final class ClientRequests {
 
     /** @param whole false for the first part of a large message */
     private Outcome onMessage(boolean whole, Optional<String> parsing) {
+        return switch (reader.type()) {
+            case Protocol.QUERY -> onQuery(whole);
+            case Protocol.PARSE -> onParse(whole, parsing);
+            case Protocol.BIND -> onBind();
+            case Protocol.DESCRIBE -> statements.describe() ? Outcome.DONE : Outcome.BLOCKED;
+            case Protocol.CLOSE -> statements.close() ? Outcome.DONE : Outcome.BLOCKED;
+            default -> onOtherMessage();
+        };
+    }
+
+    private Outcome onOtherMessage() {
         switch (reader.type()) {
-            case Protocol.QUERY -> {
-                return onQuery(whole);
-            }
-            case Protocol.PARSE -> {
-                return onParse(whole, parsing);
-            }
-            case Protocol.BIND -> {
-                return onBind();
-            }
-            case Protocol.DESCRIBE -> {
-                return statements.describe() ? Outcome.DONE : Outcome.BLOCKED;
-            }
-            case Protocol.CLOSE -> {
-                return statements.close() ? Outcome.DONE : Outcome.BLOCKED;
-            }
             case Protocol.EXECUTE -> {
                 responses.add(ResponseQueue.Kind.EXECUTE);
                 tracker.execute();

@@ -30,23 +30,23 @@ record ClusterLink(
         ActorRef<CancelRelay.Command> cancels,
         Cancellable reload) {
 
-    /** @param cancelTag of the Gateway's sessions */
     static ClusterLink open(
+            GatewayContext gateway,
             ActorSystem<?> system,
             TenantDirectory tenants,
             DatabaseLeases databases,
             LeaseSettings leases,
-            LeaseMetrics metrics,
-            int cancelTag,
-            CancelRelay.Sessions sessions,
-            CurrentTls tls) {
+            LeaseMetrics metrics) {
+        CurrentTls tls = gateway.currentTls();
         return new ClusterLink(
                 system,
                 tenants,
                 system.systemActorOf(
                         GatewayRegistry.create(leases, databases, metrics), leases.gateway(), Props.empty()),
                 system.systemActorOf(
-                        CancelRelay.create(cancelTag, sessions), leases.gateway() + "-cancels", Props.empty()),
+                        CancelRelay.create(gateway.cancelKeys().tag(), gateway::cancelHere),
+                        leases.gateway() + "-cancels",
+                        Props.empty()),
                 system.scheduler()
                         .scheduleWithFixedDelay(
                                 tls.interval(),

@@ -48,15 +48,12 @@ final class DatabasePools {
                 .filter(pool -> !pool.readOnly() && pool.hasNameOf(login))
                 .min(Comparator.comparingInt(ServerPool::clients))
                 .filter(least -> least.clients() < CLIENTS_PER_THREAD || ordinaryPools() >= maxPools)
-                .orElseGet(() -> add(new ServerPool(
-                        new PoolContext(
-                                gateway,
-                                freeLoop(),
-                                databaseId,
-                                login,
-                                new SharedSessionData(budgets),
-                                Optional.empty()),
-                        this)));
+                .orElseGet(() -> {
+                    SharedSessionData shared = new SharedSessionData(budgets);
+                    PoolContext context =
+                            new PoolContext(gateway, freeLoop(), databaseId, login, shared, Optional.empty());
+                    return add(new ServerPool(context, this));
+                });
         chosen.clientComes();
         return chosen;
     }

@@ -179,7 +179,7 @@ public final class GatewayServer {
                 new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
                 new AtomicReference<>(Optional.empty()));
         context.metrics().countIdle(metrics, context.pools());
-        cluster.set(link(context, system, tenants, databases, leaseSettings, leaseMetrics));
+        cluster.set(ClusterLink.open(context, system, tenants, databases, leaseSettings, leaseMetrics));
         new ServerBootstrap()
                 .group(loops)
                 .channelFactory(listeners)
@@ -193,13 +193,9 @@ public final class GatewayServer {
                 .bind(settings.host(), settings.port())
                 .addListener(bound -> {
                     if (bound.isSuccess()) {
-                        GatewayServer server = new GatewayServer(
-                                loops,
-                                context,
-                                ((ChannelFuture) bound).channel(),
-                                leaseSettings,
-                                leaseMetrics,
-                                metrics);
+                        Channel listener = ((ChannelFuture) bound).channel();
+                        GatewayServer server =
+                                new GatewayServer(loops, context, listener, leaseSettings, leaseMetrics, metrics);
                         LOG.info(
                                 "Gateway {} listens on {}:{}, TLS by {}, {}",
                                 name,
@@ -216,24 +212,6 @@ public final class GatewayServer {
                                 bound.cause()));
                     }
                 });
-    }
-
-    private static ClusterLink link(
-            GatewayContext context,
-            ActorSystem<?> system,
-            TenantDirectory tenants,
-            DatabaseLeases databases,
-            LeaseSettings leases,
-            LeaseMetrics metrics) {
-        return ClusterLink.open(
-                system,
-                tenants,
-                databases,
-                leases,
-                metrics,
-                context.cancelKeys().tag(),
-                context::cancelHere,
-                context.currentTls());
     }
 
     /**
@@ -260,7 +238,7 @@ public final class GatewayServer {
             ActorSystem<?> system, TenantDirectory tenants, DatabaseLeases databases, MeterRegistry counting) {
         List.copyOf(meters.getRegistries()).forEach(meters::remove);
         meters.add(counting);
-        context.cluster().set(link(context, system, tenants, databases, leases, leaseMetrics));
+        context.cluster().set(ClusterLink.open(context, system, tenants, databases, leases, leaseMetrics));
         context.pools().all().forEach(ServerPool::clusterJoined);
         LOG.info(
                 "Gateway {} has rejoined the cluster: clients={}",

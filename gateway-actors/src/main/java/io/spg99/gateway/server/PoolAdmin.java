@@ -8,34 +8,19 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The admin console's commands for one pool. They may be called from any thread, and run on the pool's event loop. */
-final class PoolAdmin {
-
-    private final PoolContext context;
-    private final Set<PooledSession> sessions;
-    private final PoolConnections connections;
-    private final PoolLease lease;
-    private final PoolFreeze freeze;
-    private final PoolTraffic traffic;
-    private final ConnectionDispatcher dispatcher;
-
-    /** @param sessions a read-only view of the pool's sessions */
-    PoolAdmin(
-            PoolContext context,
-            Set<PooledSession> sessions,
-            PoolConnections connections,
-            PoolLease lease,
-            PoolFreeze freeze,
-            PoolTraffic traffic,
-            ConnectionDispatcher dispatcher) {
-        this.context = context;
-        this.sessions = sessions;
-        this.connections = connections;
-        this.lease = lease;
-        this.freeze = freeze;
-        this.traffic = traffic;
-        this.dispatcher = dispatcher;
-    }
+/**
+ * The admin console's commands for one pool. They may be called from any thread, and run on the pool's event loop.
+ *
+ * @param sessions a read-only view of the pool's sessions
+ */
+record PoolAdmin(
+        PoolContext context,
+        Set<PooledSession> sessions,
+        PoolConnections connections,
+        PoolLease lease,
+        PoolFreeze freeze,
+        PoolTraffic traffic,
+        ConnectionDispatcher dispatcher) {
 
     CompletionStage<PoolLook> look() {
         return CompletableFuture.supplyAsync(this::snapshot, context.loop());

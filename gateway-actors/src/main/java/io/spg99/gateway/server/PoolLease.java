@@ -81,12 +81,9 @@ final class PoolLease {
         if (state == State.NONE || (state == State.REQUESTED_IF_AWAKE && !onlyIfAwake)) {
             becomeRequested(onlyIfAwake);
             long waited = waiting.longestWaitNanos();
-            context.tell(new GatewayRegistry.Checkout(
-                    context.databaseId(),
-                    holder,
-                    activity.counted(),
-                    onlyIfAwake,
-                    Instant.now().minusNanos(waited)));
+            Instant since = Instant.now().minusNanos(waited);
+            context.tell(
+                    new GatewayRegistry.Checkout(context.databaseId(), holder, activity.counted(), onlyIfAwake, since));
         }
     }
 

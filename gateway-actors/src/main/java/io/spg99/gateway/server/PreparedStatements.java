@@ -82,14 +82,12 @@ final class PreparedStatements {
 
     /** Whether forwarding waits for an answer of the backend. */
     boolean blocked() {
-        StatementNames.Awaited awaited = blockedOn;
-        return awaited != null && !awaited.finished();
+        return blockedOn != null && !blockedOn.finished();
     }
 
     /** Whether a statement exists that cannot be prepared on another server connection. */
     boolean pinsSession() {
-        ClientStatement last = unnamed;
-        return names.anyUncarried() || (last != null && !last.carried);
+        return names.anyUncarried() || (unnamed != null && !unnamed.carried);
     }
 
     /** The empty name finds the unnamed statement. */
@@ -356,9 +354,9 @@ final class PreparedStatements {
     }
 
     private void describePortal(String name) {
-        ClientStatement ofPortal = bound;
-        if (ofPortal != null && ofPortal.described == 0 && name.equals(boundPortal)) {
-            expectDescription(ResponseQueue.Kind.DESCRIBE_PORTAL, ofPortal, none -> {});
+
+        if (bound != null && bound.described == 0 && name.equals(boundPortal)) {
+            expectDescription(ResponseQueue.Kind.DESCRIBE_PORTAL, bound, none -> {});
         } else {
             responses.add(ResponseQueue.Kind.DESCRIBE_PORTAL);
         }

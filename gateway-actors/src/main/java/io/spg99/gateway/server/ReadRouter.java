@@ -297,16 +297,11 @@ final class ReadRouter {
         }
         active = Math.max(active, anyUsed ? 1 : 0);
         demanded = active > 0;
-        context.tell(new GatewayRegistry.Demand(
-                context.databaseId(),
-                receiver,
-                connections,
-                active,
-                waiting,
-                replicas.values().stream()
-                        .filter(replica -> busy.contains(replica.pool()))
-                        .map(ReplicaPool::id)
-                        .toList()));
+        List<String> busyIds = replicas.values().stream()
+                .filter(replica -> busy.contains(replica.pool()))
+                .map(ReplicaPool::id)
+                .toList();
+        context.tell(new GatewayRegistry.Demand(context.databaseId(), receiver, connections, active, waiting, busyIds));
     }
 
     // ---- time

@@ -150,11 +150,10 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     BackendConnection backend() {
-        BackendConnection current = backend;
-        if (current == null) {
+        if (backend == null) {
             throw new IllegalStateException("not connecting yet");
         }
-        return current;
+        return backend;
     }
 
     Lease lease() {
@@ -482,17 +481,15 @@ final class ServerConnection implements BackendConnection.Listener {
 
     @Override
     public void readComplete() {
-        Receiver user = receiver;
-        if (user != null) {
-            user.backendReadComplete();
+        if (receiver != null) {
+            receiver.backendReadComplete();
         }
     }
 
     @Override
     public void writabilityChanged(boolean writable) {
-        Receiver user = receiver;
-        if (user != null) {
-            user.backendWritable(writable);
+        if (receiver != null) {
+            receiver.backendWritable(writable);
         }
     }
 

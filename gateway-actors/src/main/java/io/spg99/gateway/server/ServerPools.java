@@ -68,15 +68,11 @@ final class ServerPools {
     /** Returns the router for a new read session, which counts until {@link ReadRouter#clientGone}. From any thread. */
     ReadRouter routerOf(GatewayContext gateway, String databaseId, Map<String, String> login) {
         return routers.compute(databaseId, (id, known) -> {
-            ReadRouter router = known == null || !known.waitingPool().hasNameOf(login)
-                    ? ReadRouter.start(new PoolContext(
-                            gateway,
-                            loops.get(),
-                            id,
-                            login,
-                            new SharedSessionData(newBudgets(gateway)),
-                            Optional.empty()))
-                    : known;
+            ReadRouter router = known;
+            if (router == null || !router.waitingPool().hasNameOf(login)) {
+                SharedSessionData shared = new SharedSessionData(newBudgets(gateway));
+                router = ReadRouter.start(new PoolContext(gateway, loops.get(), id, login, shared, Optional.empty()));
+            }
             router.clientComes();
             return router;
         });

@@ -10,67 +10,31 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** A read-only view of a client session, from which the pool, the admin console and the session itself decide. */
-final class SessionStatus {
+/**
+ * A read-only view of a client session, from which the pool, the admin console and the session itself decide.
+ *
+ * @param parameters the startup packet, as a dedicated backend gets it
+ * @param dedicated session mode: the session has a server connection of its own for as long as it lasts
+ */
+record SessionStatus(
+        ClientConnection connection,
+        ClientRole role,
+        Map<String, String> parameters,
+        boolean dedicated,
+        CarriedSession carried,
+        SessionState state,
+        ClientInput input,
+        ClientOutput output,
+        SessionProtocol protocol,
+        ListenState listen) {
 
     /** Connections of these applications are no sign that the database is in use. */
     private static final Set<String> UNCOUNTED = Set.of("postgres_exporter", "pgbouncer_exporter", "spg99_health");
-
-    private final ClientConnection connection;
-    private final ClientRole role;
-    private final Map<String, String> parameters;
-    private final boolean dedicated;
-    private final boolean counted;
-
-    private final CarriedSession carried;
-    private final SessionState state;
-    private final ClientInput input;
-    private final ClientOutput output;
-    private final SessionProtocol protocol;
-    private final ListenState listen;
-
-    SessionStatus(
-            ClientConnection connection,
-            ClientRole role,
-            Map<String, String> parameters,
-            boolean dedicated,
-            CarriedSession carried,
-            SessionState state,
-            ClientInput input,
-            ClientOutput output,
-            SessionProtocol protocol,
-            ListenState listen) {
-        this.connection = connection;
-        this.role = role;
-        this.parameters = parameters;
-        this.dedicated = dedicated;
-        this.carried = carried;
-        this.state = state;
-        this.input = input;
-        this.output = output;
-        this.protocol = protocol;
-        this.listen = listen;
-        counted = replicates() || !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
-    }
 
     // ---- fixed at the login
 
     String id() {
         return connection.id;
-    }
-
-    ClientRole role() {
-        return role;
-    }
-
-    /** The startup packet, as a dedicated backend gets it. */
-    Map<String, String> parameters() {
-        return parameters;
-    }
-
-    /** Session mode: the session has a server connection of its own for as long as it lasts. */
-    boolean dedicated() {
-        return dedicated;
     }
 
     /** Whether this is a replication connection. Such a session is always dedicated. */
@@ -80,7 +44,7 @@ final class SessionStatus {
 
     /** Whether the session counts as activity of the database. */
     boolean counted() {
-        return counted;
+        return replicates() || !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
     }
 
     // ---- server connections
@@ -203,7 +167,7 @@ final class SessionStatus {
 
     /** Whether a sleeping database must wake for this session. It need not for a listener, as nothing notifies. */
     boolean wakesDatabase() {
-        return counted && !onlyWantsToListen();
+        return counted() && !onlyWantsToListen();
     }
 
     boolean onlyWantsToListen() {

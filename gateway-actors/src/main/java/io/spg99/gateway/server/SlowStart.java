@@ -32,13 +32,11 @@ final class SlowStart {
             end.cancel(false);
         }
         atOnce = FIRST_AT_ONCE;
-        end = loop.schedule(
-                () -> {
-                    end = null;
-                    whenOver.run();
-                },
-                MILLIS,
-                TimeUnit.MILLISECONDS);
+        Runnable over = () -> {
+            end = null;
+            whenOver.run();
+        };
+        end = loop.schedule(over, MILLIS, TimeUnit.MILLISECONDS);
     }
 
     boolean isUnderWay() {

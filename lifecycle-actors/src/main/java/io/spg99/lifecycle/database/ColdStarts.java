@@ -10,15 +10,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Measures how long databases take to wake, phase by phase: metric {@code spg99_cold_start_seconds}. */
-public final class ColdStarts {
+public record ColdStarts(MeterRegistry meters) {
 
     static final String METRIC = "spg99.cold.start";
-
-    private final MeterRegistry meters;
-
-    public ColdStarts(MeterRegistry meters) {
-        this.meters = meters;
-    }
 
     public void record(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(METRIC)

@@ -74,23 +74,11 @@ import org.apache.pekko.persistence.typed.javadsl.EffectBuilder;
 import org.apache.pekko.persistence.typed.javadsl.EffectFactories;
 
 /** Passes each message of a {@link Database} actor to the part that handles it, and performs that part's {@link Step}. */
-final class CommandRouter {
-
-    private final DatabaseContext actor;
-    private final DatabaseParts parts;
-    private final LagReporter lag;
-    private final EffectFactories<DatabaseEvent, DatabaseState> effects;
-
-    CommandRouter(
-            DatabaseContext actor,
-            DatabaseParts parts,
-            LagReporter lag,
-            EffectFactories<DatabaseEvent, DatabaseState> effects) {
-        this.actor = actor;
-        this.parts = parts;
-        this.lag = lag;
-        this.effects = effects;
-    }
+record CommandRouter(
+        DatabaseContext actor,
+        DatabaseParts parts,
+        LagReporter lag,
+        EffectFactories<DatabaseEvent, DatabaseState> effects) {
 
     Effect<DatabaseEvent, DatabaseState> handle(DatabaseState state, Command command) {
         if (command instanceof Request request && !actor.openRequests().begin(request)) {

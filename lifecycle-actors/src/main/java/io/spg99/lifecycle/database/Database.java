@@ -302,14 +302,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         context.setLoggerName(Database.class);
         DatabaseTimings timings =
                 journal instanceof JournalChoice.InMemory ? services.timings().inHurry() : services.timings();
-        this.actor = new DatabaseContext(
-                id,
-                context,
-                new DatabaseTimers(context, timers),
-                new DatabaseLog(id, context::getLog),
-                open,
-                services,
-                timings);
+        DatabaseLog log = new DatabaseLog(id, context::getLog);
+        this.actor =
+                new DatabaseContext(id, context, new DatabaseTimers(context, timers), log, open, services, timings);
         this.journal = journal;
         this.shard = shard;
         this.meter = new DatabaseMeter(id, services.meter());

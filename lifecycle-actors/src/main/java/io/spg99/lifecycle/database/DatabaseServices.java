@@ -182,6 +182,23 @@ public record DatabaseServices(
 
     /** Returns these services with another catalog, and with other counters of starts and usage. */
     public DatabaseServices with(DatabaseCatalog otherCatalog, ColdStarts otherStarts, Meter otherMeter) {
+        return with(otherCatalog, otherStarts, otherMeter, historyServices, replicas);
+    }
+
+    public DatabaseServices with(HistoryServices otherHistory) {
+        return with(catalog, coldStarts, meter, otherHistory, replicas);
+    }
+
+    public DatabaseServices with(ReplicaServices otherReplicas) {
+        return with(catalog, coldStarts, meter, historyServices, Optional.of(otherReplicas));
+    }
+
+    private DatabaseServices with(
+            DatabaseCatalog otherCatalog,
+            ColdStarts otherStarts,
+            Meter otherMeter,
+            HistoryServices otherHistory,
+            Optional<ReplicaServices> otherReplicas) {
         return new DatabaseServices(
                 quorum,
                 generation,
@@ -192,37 +209,6 @@ public record DatabaseServices(
                 otherStarts,
                 handoffs,
                 otherMeter,
-                profiles,
-                enforced,
-                workerId,
-                timings,
-                handoffTimings,
-                autoscaler,
-                clock,
-                historyServices,
-                relocation,
-                replicas);
-    }
-
-    public DatabaseServices with(HistoryServices otherHistory) {
-        return with(otherHistory, replicas);
-    }
-
-    public DatabaseServices with(ReplicaServices otherReplicas) {
-        return with(historyServices, Optional.of(otherReplicas));
-    }
-
-    private DatabaseServices with(HistoryServices otherHistory, Optional<ReplicaServices> otherReplicas) {
-        return new DatabaseServices(
-                quorum,
-                generation,
-                pools,
-                timelines,
-                pageservers,
-                catalog,
-                coldStarts,
-                handoffs,
-                meter,
                 profiles,
                 enforced,
                 workerId,

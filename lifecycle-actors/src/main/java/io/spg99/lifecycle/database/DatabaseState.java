@@ -145,10 +145,15 @@ public sealed interface DatabaseState extends LifecycleMessage {
 
         /** Asleep, with a timeline that exists already. */
         static Existing known(DatabaseSpec spec, Base base, int generation, Instant at) {
+            return first(Lifecycle.STOPPED, spec, Optional.of(BaseMade.of(base, at)), generation, at);
+        }
+
+        private static Existing first(
+                Lifecycle lifecycle, DatabaseSpec spec, Optional<BaseMade> base, int generation, Instant at) {
             return new Existing(
-                    Lifecycle.STOPPED,
+                    lifecycle,
                     spec,
-                    Optional.of(BaseMade.of(base, at)),
+                    base,
                     generation,
                     Optional.empty(),
                     0,
@@ -501,20 +506,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
 
     private static DatabaseState begin(DatabaseEvent event, Lifecycle next) {
         return event instanceof DatabaseCreated created
-                ? new Existing(
-                        next,
-                        created.spec(),
-                        Optional.empty(),
-                        TimelineBase.CREATION,
-                        Optional.empty(),
-                        0,
-                        0,
-                        Optional.empty(),
-                        created.at(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty())
+                ? Existing.first(next, created.spec(), Optional.empty(), TimelineBase.CREATION, created.at())
                 : new Gone();
     }
 

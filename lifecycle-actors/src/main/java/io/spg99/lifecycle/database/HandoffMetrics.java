@@ -6,16 +6,10 @@ import java.time.Duration;
 import java.util.Map;
 
 /** Measures handoffs: {@code spg99_handoff_seconds} by phase, {@code spg99_handoffs_total} by outcome. */
-public final class HandoffMetrics {
+public record HandoffMetrics(MeterRegistry meters) {
 
     static final String PHASES = "spg99.handoff";
     static final String OUTCOMES = "spg99.handoffs";
-
-    private final MeterRegistry meters;
-
-    public HandoffMetrics(MeterRegistry meters) {
-        this.meters = meters;
-    }
 
     public void completed(Map<String, Duration> phases) {
         phases.forEach((phase, duration) -> Timer.builder(PHASES)

@@ -59,12 +59,10 @@ final class NodeStateExchange {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             ActorRef<Receptionist.Command> receptionist = context.getSystem().receptionist();
             receptionist.tell(Receptionist.register(KEY, context.getSelf()));
-            receptionist.tell(Receptionist.subscribe(
-                    KEY,
-                    context.messageAdapter(
-                            Receptionist.Listing.class,
-                            listing -> new Listed(
-                                    listing.getServiceInstances(KEY), listing.getAllServiceInstances(KEY)))));
+            ActorRef<Receptionist.Listing> listings = context.messageAdapter(
+                    Receptionist.Listing.class,
+                    listing -> new Listed(listing.getServiceInstances(KEY), listing.getAllServiceInstances(KEY)));
+            receptionist.tell(Receptionist.subscribe(KEY, listings));
             return Behaviors.receiveMessage(new NodeStateExchange(states, timers)::onMessage);
         }));
     }

@@ -95,23 +95,20 @@ public record StoredDatabase(
         Stream<StoredTimeline> points = database.timelines().points().stream()
                 .flatMap(point -> point.source().stream())
                 .map(point -> stored(point.base().toBase(), point.limit(), point.limit()));
+        Stream<TimelineId> ofPoints = database.timelines().points().stream().map(RestorePoint::timeline);
+        List<String> slots = known.slots().orElse(List.of()).stream()
+                .map(slot -> slot.name())
+                .toList();
         return new StoredDatabase(
                 database.begin(),
-                Stream.of(
-                                Stream.of(database.spec().timeline()),
-                                former,
-                                database.timelines().points().stream().map(RestorePoint::timeline))
+                Stream.of(Stream.of(database.spec().timeline()), former, ofPoints)
                         .flatMap(ids -> ids)
                         .toList(),
                 knownEnd,
                 database.lifecycle() == Lifecycle.DELETING,
                 Stream.concat(contents, points).toList(),
                 pending(database),
-                Fact.ofReplication(
-                                known.slots().orElse(List.of()).stream()
-                                        .map(slot -> slot.name())
-                                        .toList(),
-                                known.subscriptions().orElse(List.of()))
+                Fact.ofReplication(slots, known.subscriptions().orElse(List.of()))
                         .toList());
     }
 

@@ -133,33 +133,28 @@ public record Tunables(
     }
 
     public Tunables with(Retention changed) {
-        return with(changed, readers, limits);
+        return with(idleTimeout, poolMode, changed, readers, limits, more);
     }
 
     public Tunables with(Readers changed) {
-        return with(retention, changed, limits);
+        return with(idleTimeout, poolMode, retention, changed, limits, more);
     }
 
     public Tunables with(Limits changed) {
-        return with(retention, readers, changed);
-    }
-
-    private Tunables with(Retention newRetention, Readers newReaders, Limits newLimits) {
-        return new Tunables(
-                idleTimeout,
-                autoscale,
-                minProfile,
-                maxProfile,
-                poolMode,
-                minProfileChosen,
-                maxProfileChosen,
-                newRetention,
-                newReaders,
-                newLimits,
-                more);
+        return with(idleTimeout, poolMode, retention, readers, changed, more);
     }
 
     Tunables with(Duration newIdleTimeout, PoolMode newPoolMode, Map<String, String> newMore) {
+        return with(newIdleTimeout, newPoolMode, retention, readers, limits, newMore);
+    }
+
+    private Tunables with(
+            Duration newIdleTimeout,
+            PoolMode newPoolMode,
+            Retention newRetention,
+            Readers newReaders,
+            Limits newLimits,
+            Map<String, String> newMore) {
         return new Tunables(
                 newIdleTimeout,
                 autoscale,
@@ -168,9 +163,9 @@ public record Tunables(
                 newPoolMode,
                 minProfileChosen,
                 maxProfileChosen,
-                retention,
-                readers,
-                limits,
+                newRetention,
+                newReaders,
+                newLimits,
                 newMore);
     }
 

@@ -61,17 +61,15 @@ public final class Preflight {
                                 + " copy its present state: leave out field \"from.at\"");
             // A branch of a partly filled database would look complete, and a restore would change what was counted.
             case Fact.UnfinishedImport unfinished ->
-                when(
+                conflict(
                         !is(RECOVERY),
-                        Kind.CONFLICT,
                         "the import into \"" + unfinished.database()
                                 + "\" is unfinished: complete it first, or run it again if it has failed");
             case Fact.Protected guarded ->
-                when(is(RESET), Kind.CONFLICT, Protection.refusal(guarded.tenant(), guarded.database(), "reset"));
+                conflict(is(RESET), Protection.refusal(guarded.tenant(), guarded.database(), "reset"));
             case Fact.FullHistory full ->
-                when(
+                conflict(
                         action.replacesTimeline(),
-                        Kind.CONFLICT,
                         "the database's history has " + full.restores() + " restores, which is the limit:"
                                 + " shorten its history_retention, or wait until some have left it");
             case Fact.FullPlan full ->
@@ -80,36 +78,29 @@ public final class Preflight {
                         Kind.LIMIT,
                         "this needs room for a temporary branch, but " + full.reason());
             case Fact.MissingBuild missing ->
-                when(
+                conflict(
                         true,
-                        Kind.CONFLICT,
                         "no %s has the build %s, only %s; 'spg99 postgres add' adds one"
                                 .formatted(
                                         missing.holder(),
                                         missing.build(),
                                         String.join(", ", new TreeSet<>(missing.others()))));
             case Fact.MissingExtension missing ->
-                when(
+                conflict(
                         is(BUILD_CHANGE),
-                        Kind.CONFLICT,
                         "the build %s lacks extensions that the database uses (%s): drop them first"
                                 .formatted(
                                         missing.build(),
-                                        String.join(
-                                                ", ",
-                                                names(Fact.MissingExtension.class, Fact.MissingExtension::name))));
+                                        listed(Fact.MissingExtension.class, Fact.MissingExtension::name)));
             case Fact.PreparedTransaction prepared ->
-                when(
+                conflict(
                         is(BUILD_CHANGE),
-                        Kind.CONFLICT,
                         "prepared transactions would block the rebuilding of indexes (%s): end them first"
-                                .formatted(String.join(
-                                        ", ", names(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name))));
-            case Fact.GroupDown down -> when(is(MOVE), Kind.CONFLICT, groupDown(down.group()));
+                                .formatted(listed(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name)));
+            case Fact.GroupDown down -> conflict(is(MOVE), groupDown(down.group()));
             case Fact.OtherGroup other ->
-                when(
+                conflict(
                         is(MOVE, RECOVERY),
-                        Kind.CONFLICT,
                         "the database has moved to Safekeeper group " + other.group() + " meanwhile");
             case Fact.NeedsGroup needed ->
                 when(
@@ -120,42 +111,35 @@ public final class Preflight {
                                 .formatted(needed.group()));
             case Fact.BucketAway away -> when(!is(RECOVERY), Kind.UNAVAILABLE, away.reason());
             case Fact.Slot slot ->
-                when(is(MOVE), Kind.CONFLICT, SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));
+                conflict(is(MOVE), SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));
             case Fact.Subscription subscription ->
-                when(
+                conflict(
                         is(BUILD_CHANGE),
-                        Kind.CONFLICT,
                         "a move would end the database's subscriptions (%s): drop them first"
-                                .formatted(String.join(", ", names(Fact.Subscription.class, Fact.Subscription::name))));
+                                .formatted(listed(Fact.Subscription.class, Fact.Subscription::name)));
             case Fact.MissingLogin login -> Optional.empty();
         };
     }
 
     private Optional<Obstacle> plainObstacle(Fact.Plain fact) {
         return switch (fact) {
-            case DELETING -> when(true, Kind.CONFLICT, "the database is being deleted");
-            case CREATING -> when(true, Kind.CONFLICT, "the database is still being created");
+            case DELETING -> conflict(true, "the database is being deleted");
+            case CREATING -> conflict(true, "the database is still being created");
             case BEING_REPLACED ->
-                when(
-                        action.replacesTimeline(),
-                        Kind.CONFLICT,
-                        "the database is being restored already: wait until that is over");
+                conflict(action.replacesTimeline(), "the database is being restored already: wait until that is over");
             // These actions put the rows where the holder of the branch key can read them.
             case BEFORE_MASK ->
-                when(
+                conflict(
                         is(RESTORE, TABLE_RESTORE),
-                        Kind.CONFLICT,
                         "that moment is from before the branch was masked with the script that its parent requires:"
                                 + " choose a later one, or create a new branch at that moment");
             case PREPARATION_ASKED ->
-                when(
+                conflict(
                         is(RESTORE),
-                        Kind.CONFLICT,
                         "a restore to the database's own history cannot be prepared: create a branch instead");
             case UNMASKED_HISTORY ->
-                when(
+                conflict(
                         is(RESET) && has(Fact.Plain.PREPARATION_ASKED),
-                        Kind.CONFLICT,
                         "the database was created without \"prepare\" and \"schema_only\", so its history would"
                                 + " still have the unmasked rows: create a new branch instead");
             // Otherwise a key that may not read data could copy it into a branch whose password it knows. That holds
@@ -185,9 +169,8 @@ public final class Preflight {
 
     /** These rules bind every key, because the holder of the branch key can read the result. */
     private Optional<Obstacle> keysBranchObstacle(Fact.KeysBranch branch) {
-        return when(
+        return conflict(
                         is(RESET) && has(Fact.Plain.FOREIGN_SOURCE),
-                        Kind.CONFLICT,
                         "\"" + branch.name() + "\" belongs to a branch key, so it can be reset"
                                 + " only from its parent: create another branch instead")
                 .or(() -> when(
@@ -247,12 +230,20 @@ public final class Preflight {
                 .toList();
     }
 
+    private <T extends Fact> String listed(Class<T> kind, Function<T, String> name) {
+        return String.join(", ", names(kind, name));
+    }
+
     private boolean is(Action... actions) {
         return List.of(actions).contains(action);
     }
 
     private boolean has(Fact.Plain fact) {
         return facts.contains(fact);
+    }
+
+    private static Optional<Obstacle> conflict(boolean applies, String message) {
+        return when(applies, Kind.CONFLICT, message);
     }
 
     private static Optional<Obstacle> when(boolean applies, Kind kind, String message) {

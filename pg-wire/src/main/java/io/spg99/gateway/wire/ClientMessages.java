@@ -28,9 +28,7 @@ public final class ClientMessages {
     }
 
     public static void query(ByteBuf out, String sql) {
-        int start = ServerMessages.begin(out, Protocol.QUERY);
-        ServerMessages.string(out, sql);
-        ServerMessages.end(out, start);
+        ServerMessages.ofString(out, Protocol.QUERY, sql);
     }
 
     /**
@@ -63,9 +61,7 @@ public final class ClientMessages {
 
     /** PasswordMessage with the password in clear text. */
     public static void password(ByteBuf out, String password) {
-        int start = ServerMessages.begin(out, Protocol.PASSWORD);
-        ServerMessages.string(out, password);
-        ServerMessages.end(out, start);
+        ServerMessages.ofString(out, Protocol.PASSWORD, password);
     }
 
     public static void saslInitialResponse(ByteBuf out, String mechanism, byte[] data) {
@@ -140,9 +136,7 @@ public final class ClientMessages {
 
     /** Ends a COPY that the server awaits data for. */
     public static void copyFail(ByteBuf out, String reason) {
-        int start = ServerMessages.begin(out, Protocol.COPY_FAIL);
-        ServerMessages.string(out, reason);
-        ServerMessages.end(out, start);
+        ServerMessages.ofString(out, Protocol.COPY_FAIL, reason);
     }
 
     public static void copyData(ByteBuf out, byte[] data) {

@@ -4,15 +4,12 @@ import static io.spg99.gateway.wire.Protocol.HEADER_BYTES;
 
 import io.netty.buffer.ByteBuf;
 
-/** Decodes whole small messages: those of a login, on either side. */
-public final class FrameDecoder {
-
-    private final int maxBytes;
-
-    /** @param maxBytes longest message (length word included) that is waited for */
-    public FrameDecoder(int maxBytes) {
-        this.maxBytes = maxBytes;
-    }
+/**
+ * Decodes whole small messages: those of a login, on either side.
+ *
+ * @param maxBytes longest message (length word included) that is waited for
+ */
+public record FrameDecoder(int maxBytes) {
 
     /** @param body valid only as long as the buffer it was decoded from */
     public record Frame(byte type, ByteBuf body) {}

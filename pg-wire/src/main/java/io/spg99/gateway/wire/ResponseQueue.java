@@ -206,10 +206,7 @@ public final class ResponseQueue {
             case Protocol.NOTICE_RESPONSE -> answersOwnQuery();
             case Protocol.READY_FOR_QUERY -> {
                 // Whatever should have been answered before was not; the backend's word counts.
-                while (head != null
-                        && head.kind != Kind.SYNC
-                        && head.kind != Kind.QUERY
-                        && head.kind != Kind.FUNCTION) {
+                while (head != null && !head.kind.isWhole()) {
                     queue.poll();
                     head.undone();
                     head = queue.peek();

@@ -89,8 +89,12 @@ public final class ServerMessages {
     }
 
     public static void commandComplete(ByteBuf out, String tag) {
-        int start = begin(out, Protocol.COMMAND_COMPLETE);
-        string(out, tag);
+        ofString(out, Protocol.COMMAND_COMPLETE, tag);
+    }
+
+    static void ofString(ByteBuf out, byte type, String value) {
+        int start = begin(out, type);
+        string(out, value);
         end(out, start);
     }
 

@@ -3,7 +3,7 @@ package io.spg99.gateway.wire;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ByteProcessor;
 import java.nio.charset.StandardCharsets;
-import java.util.Map;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -48,71 +48,39 @@ public final class SqlScanner {
     /** What a word means in first place of a statement, or anywhere. */
     private enum Word {
         NONE,
-        BEGIN,
-        COMMIT,
-        ROLLBACK,
-        SET,
-        RESET,
-        PREPARE,
-        EXECUTE,
-        EXPLAIN,
-        TRANSACTION,
+        BEGIN("begin", "start"),
+        COMMIT("commit", "end"),
+        ROLLBACK("rollback", "abort"),
+        SET("set"),
+        RESET("reset"),
+        PREPARE("prepare"),
+        EXECUTE("execute"),
+        EXPLAIN("explain"),
+        TRANSACTION("transaction"),
         /** LOCAL, CONSTRAINTS: a SET of it ends with the transaction. */
-        LOCAL,
+        LOCAL("local", "constraints"),
         /** What may come before TEMP. */
-        BEFORE_TEMP,
-        TEMP,
-        WITH,
-        HOLD,
-        FIRST_LISTEN,
-        FIRST_PREPARE,
-        FIRST_LOAD,
-        FIRST_OPAQUE,
-        FIRST_UNDO,
-        FIRST_DISCARD,
-        SET_CONFIG,
-        SEQUENCE,
-        HIDDEN
-    }
+        BEFORE_TEMP("create", "replace", "global", "into"),
+        TEMP("temp", "temporary"),
+        WITH("with"),
+        HOLD("hold"),
+        FIRST_LISTEN("listen"),
+        FIRST_PREPARE("deallocate"),
+        FIRST_LOAD("load"),
+        FIRST_OPAQUE("do", "call"),
+        FIRST_UNDO("unlisten", "drop", "close"),
+        FIRST_DISCARD("discard"),
+        SET_CONFIG("set_config"),
+        SEQUENCE("currval", "lastval"),
+        HIDDEN("setseed", "dblink_connect", "dblink_connect_u");
 
-    private static final Map<String, Word> WORDS = Map.ofEntries(
-            Map.entry("begin", Word.BEGIN),
-            Map.entry("start", Word.BEGIN),
-            Map.entry("commit", Word.COMMIT),
-            Map.entry("end", Word.COMMIT),
-            Map.entry("rollback", Word.ROLLBACK),
-            Map.entry("abort", Word.ROLLBACK),
-            Map.entry("set", Word.SET),
-            Map.entry("reset", Word.RESET),
-            Map.entry("prepare", Word.PREPARE),
-            Map.entry("execute", Word.EXECUTE),
-            Map.entry("explain", Word.EXPLAIN),
-            Map.entry("deallocate", Word.FIRST_PREPARE),
-            Map.entry("transaction", Word.TRANSACTION),
-            Map.entry("local", Word.LOCAL),
-            Map.entry("constraints", Word.LOCAL),
-            Map.entry("create", Word.BEFORE_TEMP),
-            Map.entry("replace", Word.BEFORE_TEMP),
-            Map.entry("global", Word.BEFORE_TEMP),
-            Map.entry("into", Word.BEFORE_TEMP),
-            Map.entry("temp", Word.TEMP),
-            Map.entry("temporary", Word.TEMP),
-            Map.entry("with", Word.WITH),
-            Map.entry("hold", Word.HOLD),
-            Map.entry("listen", Word.FIRST_LISTEN),
-            Map.entry("unlisten", Word.FIRST_UNDO),
-            Map.entry("load", Word.FIRST_LOAD),
-            Map.entry("do", Word.FIRST_OPAQUE),
-            Map.entry("call", Word.FIRST_OPAQUE),
-            Map.entry("drop", Word.FIRST_UNDO),
-            Map.entry("close", Word.FIRST_UNDO),
-            Map.entry("discard", Word.FIRST_DISCARD),
-            Map.entry("set_config", Word.SET_CONFIG),
-            Map.entry("currval", Word.SEQUENCE),
-            Map.entry("lastval", Word.SEQUENCE),
-            Map.entry("setseed", Word.HIDDEN),
-            Map.entry("dblink_connect", Word.HIDDEN),
-            Map.entry("dblink_connect_u", Word.HIDDEN));
+        @SuppressWarnings("ImmutableEnumChecker") // the list of List.of() is immutable
+        private final List<String> spellings;
+
+        Word(String... spellings) {
+            this.spellings = List.of(spellings);
+        }
+    }
 
     /** Open addressing over the words' hashes; a power of two well above their number. */
     private static final int SLOTS = 256;
@@ -124,15 +92,17 @@ public final class SqlScanner {
     private static final long PRIME = 0x100000001b3L;
 
     static {
-        WORDS.forEach((text, word) -> {
-            long hash = hash(text);
-            int slot = slot(hash);
-            while (MEANINGS[slot] != null) {
-                slot = (slot + 1) & (SLOTS - 1);
+        for (Word word : Word.values()) {
+            for (String text : word.spellings) {
+                long hash = hash(text);
+                int slot = slot(hash);
+                while (MEANINGS[slot] != null) {
+                    slot = (slot + 1) & (SLOTS - 1);
+                }
+                HASHES[slot] = hash;
+                MEANINGS[slot] = word;
             }
-            HASHES[slot] = hash;
-            MEANINGS[slot] = word;
-        });
+        }
     }
 
     private static long hash(String word) {

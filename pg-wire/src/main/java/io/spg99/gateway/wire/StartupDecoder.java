@@ -16,21 +16,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Decodes startup packets: int32 length (itself included), int32 code or version, and what follows. */
-public final class StartupDecoder {
+/**
+ * Decodes startup packets: int32 length (itself included), int32 code or version, and what follows.
+ *
+ * @param maxBytes longest packet that is taken; nothing of a longer one is waited for
+ */
+public record StartupDecoder(int maxBytes) {
 
     private static final int MIN_BYTES = 8;
     private static final int CANCEL_BYTES = 16;
 
     /** Prefix of parameters that ask for protocol extensions. */
     private static final String PROTOCOL_OPTION = "_pq_.";
-
-    private final int maxBytes;
-
-    /** @param maxBytes longest packet that is taken; nothing of a longer one is waited for */
-    public StartupDecoder(int maxBytes) {
-        this.maxBytes = maxBytes;
-    }
 
     /** Whether a connection that begins so negotiates TLS directly, without an SSLRequest. */
     public static boolean isTls(ByteBuf firstBytes) {

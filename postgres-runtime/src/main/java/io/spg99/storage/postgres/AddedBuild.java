@@ -64,8 +64,6 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
                             "--auth=reject",
                             "--locale=C",
                             "--pgdata=" + pgdata),
-                    PostgresProcess.environment(),
-                    "",
                     Duration.ofMinutes(2));
             if (!PgControl.read(pgdata).hasDefaultBlockSizes()) {
                 throw new IOException("the PostgreSQL in " + home + " must be compiled with the default block sizes");

@@ -133,12 +133,8 @@ record Installation(Path root, Layout layout, String version) {
     private static String version(Path program, Path home, OsUser user) throws IOException {
         String output;
         try {
-            output = Programs.run(
-                    user,
-                    List.of(program.toString(), "--version"),
-                    PostgresProcess.environment(),
-                    "",
-                    PROGRAM_DEADLINE);
+            output = Programs.run(user, List.of(program.toString(), "--version"), PROGRAM_DEADLINE);
+
         } catch (IOException e) {
             throw new IOException(
                     "the PostgreSQL in " + home + " cannot be run by user " + user.name() + ": " + e.getMessage(), e);

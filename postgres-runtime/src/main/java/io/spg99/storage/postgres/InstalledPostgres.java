@@ -89,8 +89,6 @@ public final class InstalledPostgres {
         String output = Programs.run(
                 user,
                 List.of(binaries.program("initdb").toString(), "--show", "--auth=reject", "--pgdata=unused"),
-                PostgresProcess.environment(),
-                "",
                 Installation.PROGRAM_DEADLINE);
         Matcher share = SHARE_PATH.matcher(output);
         Path actual = Path.of(share.find() ? share.group(1) : "(unknown)");

@@ -82,11 +82,8 @@ final class ParentDeath {
                 return false;
             }
             try {
-                return Programs.runAsGiven(
-                                List.of(setpriv.get().toString(), "--help"),
-                                PostgresProcess.environment(),
-                                "",
-                                DEADLINE)
+                List<String> help = List.of(setpriv.get().toString(), "--help");
+                return Programs.runAsGiven(help, PostgresProcess.environment(), "", DEADLINE)
                         .contains("--pdeathsig");
             } catch (IOException e) {
                 LOG.debug("setpriv could not be asked for its options", e);

@@ -43,24 +43,23 @@ public final class Programs {
      */
     public static String run(List<String> command, Map<String, String> environment, String input, Duration deadline)
             throws IOException {
-        return runAsGiven(
-                ParentDeath.isSupported() ? ParentDeath.command("KILL", List.of(), command) : command,
-                environment,
-                input,
-                deadline);
+        List<String> tied = ParentDeath.isSupported() ? ParentDeath.command("KILL", List.of(), command) : command;
+        return runAsGiven(tied, environment, input, deadline);
     }
 
     /** The same as {@code user}. */
     public static String run(
             OsUser user, List<String> command, Map<String, String> environment, String input, Duration deadline)
             throws IOException {
-        return runAsGiven(
-                ParentDeath.isSupported()
-                        ? ParentDeath.command("KILL", user.credentials(), command)
-                        : user.command(command),
-                environment,
-                input,
-                deadline);
+        List<String> asUser = ParentDeath.isSupported()
+                ? ParentDeath.command("KILL", user.credentials(), command)
+                : user.command(command);
+        return runAsGiven(asUser, environment, input, deadline);
+    }
+
+    /** The same with PostgreSQL's environment and without input. */
+    static String run(OsUser user, List<String> command, Duration deadline) throws IOException {
+        return run(user, command, PostgresProcess.environment(), "", deadline);
     }
 
     static String runAsGiven(List<String> command, Map<String, String> environment, String input, Duration deadline)

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -74,13 +75,9 @@ public final class Blocking {
 
     /** Returns a pool that keeps no thread while it is idle, and rejects a task if {@code mostWaiting} wait already. */
     public static ThreadPoolExecutor pool(int threads, Duration idleLimit, int mostWaiting, ThreadFactory factory) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads,
-                threads,
-                idleLimit.toMillis(),
-                TimeUnit.MILLISECONDS,
-                new LinkedBlockingQueue<>(mostWaiting),
-                factory);
+        BlockingQueue<Runnable> queue = new LinkedBlockingQueue<>(mostWaiting);
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(threads, threads, idleLimit.toMillis(), TimeUnit.MILLISECONDS, queue, factory);
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }

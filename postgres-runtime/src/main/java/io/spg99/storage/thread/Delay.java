@@ -96,12 +96,8 @@ public final class Delay {
             try {
                 if (again.test(result, failure)) {
                     Duration next = pause.plus(first);
-                    attempt(
-                            start(step, after(pause)),
-                            step,
-                            again,
-                            next.compareTo(longest) < 0 ? next : longest,
-                            outcome);
+                    Duration limited = next.compareTo(longest) < 0 ? next : longest;
+                    attempt(start(step, after(pause)), step, again, limited, outcome);
                 } else if (failure == null) {
                     outcome.complete(result);
                 } else {

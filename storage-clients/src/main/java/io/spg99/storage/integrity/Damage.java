@@ -89,14 +89,8 @@ public record Damage(
 
     /** Returns a shorter form for a report. Until then the lists are complete. */
     Damage abbreviated() {
-        return new Damage(
-                object,
-                kind,
-                problem,
-                effect,
-                first(files),
-                first(relations),
-                remedy.substring(0, Math.min(remedy.length(), LONGEST_REMEDY)));
+        String shortened = remedy.substring(0, Math.min(remedy.length(), LONGEST_REMEDY));
+        return new Damage(object, kind, problem, effect, first(files), first(relations), shortened);
     }
 
     private static List<String> first(List<String> names) {

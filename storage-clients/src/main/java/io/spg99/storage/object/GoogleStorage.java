@@ -34,7 +34,7 @@ import software.amazon.awssdk.utils.http.SdkHttpUtils;
  * and {@code x-amz-} headers, and Amazon's signature needs the latter. So such a put gets Google's own V4 signature, made
  * with the same HMAC key. All other requests keep Amazon's.
  */
-final class GoogleStorage implements AuthScheme<AwsCredentialsIdentity>, HttpSigner<AwsCredentialsIdentity> {
+record GoogleStorage(String region) implements AuthScheme<AwsCredentialsIdentity>, HttpSigner<AwsCredentialsIdentity> {
 
     private static final AwsV4AuthScheme AMAZON = AwsV4AuthScheme.create();
 
@@ -47,12 +47,6 @@ final class GoogleStorage implements AuthScheme<AwsCredentialsIdentity>, HttpSig
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
-
-    private final String region;
-
-    GoogleStorage(String region) {
-        this.region = region;
-    }
 
     @Override
     public String schemeId() {

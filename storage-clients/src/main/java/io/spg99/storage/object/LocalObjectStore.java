@@ -21,6 +21,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -236,10 +237,8 @@ public final class LocalObjectStore implements ObjectStore {
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
                 String key = root.relativize(file).toString();
                 if (attributes.isRegularFile() && key.startsWith(prefix)) {
-                    objects.add(new ListedObject(
-                            key,
-                            attributes.size(),
-                            attributes.lastModifiedTime().toInstant()));
+                    Instant written = attributes.lastModifiedTime().toInstant();
+                    objects.add(new ListedObject(key, attributes.size(), written));
                 }
                 return FileVisitResult.CONTINUE;
             }

@@ -431,12 +431,10 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             return client.getObject(
                     request -> request.bucket(bucket).key(name).range(range),
                     (response, body) -> receive(part.offset(), part.length(), response, body));
-        } catch (S3Exception e) {
-            if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+        } catch (SdkException e) {
+            if (e instanceof S3Exception refused && refused.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return new byte[0];
             }
-            throw failed("read", name, e);
-        } catch (SdkException e) {
             throw failed("read", name, e);
         }
     }
@@ -481,13 +479,11 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             return true;
         } catch (NoSuchKeyException e) {
             return false;
-        } catch (S3Exception e) {
-            if (e.statusCode() == RANGE_NOT_SATISFIABLE) {
+        } catch (SdkException e) {
+            if (e instanceof S3Exception refused && refused.statusCode() == RANGE_NOT_SATISFIABLE) {
                 // The object is empty.
                 return true;
             }
-            throw failed("looked for", name, e);
-        } catch (SdkException e) {
             throw failed("looked for", name, e);
         }
     }

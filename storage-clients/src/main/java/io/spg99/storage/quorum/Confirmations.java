@@ -28,7 +28,11 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
  *
  * <p>A prepared generation can wait long for its writer. Until then, its recovery LSN includes all commits.
  */
-final class Confirmations {
+record Confirmations(
+        ActorContext<QuorumCommand> context,
+        TimelineId timeline,
+        SafekeeperDirectory safekeepers,
+        QuorumProtocol protocol) {
 
     /**
      * One round of answers.
@@ -45,22 +49,6 @@ final class Confirmations {
     private static final long FIRST_PAUSE_MILLIS = 5;
 
     private static final int MOST_ROUNDS = 7;
-
-    private final ActorContext<QuorumCommand> context;
-    private final TimelineId timeline;
-    private final SafekeeperDirectory safekeepers;
-    private final QuorumProtocol protocol;
-
-    Confirmations(
-            ActorContext<QuorumCommand> context,
-            TimelineId timeline,
-            SafekeeperDirectory safekeepers,
-            QuorumProtocol protocol) {
-        this.context = context;
-        this.timeline = timeline;
-        this.safekeepers = safekeepers;
-        this.protocol = protocol;
-    }
 
     void onRequest(QuorumCommand.Confirm request) {
         if (protocol.position(request.generation()).isEmpty()) {

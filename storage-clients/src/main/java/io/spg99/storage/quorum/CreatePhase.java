@@ -7,15 +7,7 @@ import io.spg99.storage.safekeeper.SafekeeperId;
  * Creates the timeline on the acceptors. The request is answered when a quorum has it, and the third acceptor is asked
  * until the deadline. If it misses the deadline, the first ballot restores it like one that has lost its disk.
  */
-final class CreatePhase {
-
-    private final Proposer proposer;
-    private final AcceptorRequests requests;
-
-    CreatePhase(Proposer proposer, AcceptorRequests requests) {
-        this.proposer = proposer;
-        this.requests = requests;
-    }
+record CreatePhase(Proposer proposer, AcceptorRequests requests) {
 
     void ask(Link link) {
         if (!link.acceptor().hasAnswered()) {

@@ -7,6 +7,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import java.security.SecureRandom;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -54,14 +55,9 @@ public final class WalQuorum extends AbstractBehavior<QuorumCommand> {
             Consumer<Map<SafekeeperId, Long>> lags) {
         super(context);
         this.lags = lags;
-        this.protocol = new QuorumProtocol(
-                base,
-                safekeepers,
-                settings,
-                OWNERS.nextLong(),
-                timers,
-                context.messageAdapter(SafekeeperReply.class, FromSafekeeper::new),
-                context::getLog);
+        ActorRef<SafekeeperReply> replies = context.messageAdapter(SafekeeperReply.class, FromSafekeeper::new);
+        this.protocol =
+                new QuorumProtocol(base, safekeepers, settings, OWNERS.nextLong(), timers, replies, context::getLog);
         this.confirmations = new Confirmations(context, base.timeline(), safekeepers, protocol);
     }
 

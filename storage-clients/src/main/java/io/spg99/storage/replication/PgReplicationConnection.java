@@ -218,12 +218,11 @@ public final class PgReplicationConnection implements ReplicationConnection {
     }
 
     private @Nullable ReplicationMessage read(boolean block) throws ReplicationException {
-        CopyDual stream = copy;
-        if (stream == null || !stream.isActive()) {
+        if (copy == null || !copy.isActive()) {
             return null;
         }
         try {
-            byte[] bytes = stream.readFromCopy(block);
+            byte[] bytes = copy.readFromCopy(block);
             return bytes == null ? null : decode(ByteBuffer.wrap(bytes));
         } catch (SQLException e) {
             throw new ReplicationException("stream broken", e);
@@ -280,8 +279,7 @@ public final class PgReplicationConnection implements ReplicationConnection {
     }
 
     private void send(Lsn flushed, boolean replyRequested) throws ReplicationException {
-        CopyDual stream = copy;
-        if (stream == null || !stream.isActive()) {
+        if (copy == null || !copy.isActive()) {
             return;
         }
         ByteBuffer status = ByteBuffer.allocate(STATUS_LENGTH);
@@ -292,8 +290,8 @@ public final class PgReplicationConnection implements ReplicationConnection {
                 .putLong(System.currentTimeMillis() * 1000 - POSTGRES_EPOCH_MICROS)
                 .put((byte) (replyRequested ? 1 : 0));
         try {
-            stream.writeToCopy(status.array(), 0, STATUS_LENGTH);
-            stream.flushCopy();
+            copy.writeToCopy(status.array(), 0, STATUS_LENGTH);
+            copy.flushCopy();
         } catch (SQLException e) {
             throw new ReplicationException("cannot send status", e);
         }

@@ -22,7 +22,7 @@ import java.util.Set;
  * The SQL of a seal that moves a timeline to another PostgreSQL build. The seal's server already runs that build. This
  * checks that it can read the database, and then adapts what depends on ICU.
  */
-final class BuildChange {
+record BuildChange(Connection tenant, String build) {
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 3";
 
@@ -73,14 +73,6 @@ final class BuildChange {
 
     private record Table(String name, String owner, boolean ofSuperuser, boolean forcesPolicies, String hasLz4) {}
 
-    private final Connection tenant;
-    private final String build;
-
-    private BuildChange(Connection tenant, String build) {
-        this.tenant = tenant;
-        this.build = build;
-    }
-
     /**
      * Blocks.
      *
@@ -108,15 +100,8 @@ final class BuildChange {
                 throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
             }
             // The further lines can quote the tenant's data, which must not reach the journal.
-            throw new SealRefusedException(
-                    "a statement fails on the build %s: %s"
-                            .formatted(
-                                    build,
-                                    String.valueOf(e.getMessage())
-                                            .lines()
-                                            .findFirst()
-                                            .orElse(state)),
-                    false);
+            String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse(state);
+            throw new SealRefusedException("a statement fails on the build %s: %s".formatted(build, reason), false);
         }
     }
 

@@ -39,13 +39,8 @@ record CutWal(Lsn cut, Optional<Instant> latestCommit, boolean isFinal) {
         TimelineBase source = request.source();
         WalHistory history = wal.history();
         int segmentSize = source.segmentSize();
-        CutFinder finder = new CutFinder(
-                source.systemIdentifier(),
-                segmentSize,
-                history,
-                start.end(),
-                wal.end(),
-                request.cut().time());
+        Optional<Instant> time = request.cut().time();
+        CutFinder finder = new CutFinder(source.systemIdentifier(), segmentSize, history, start.end(), wal.end(), time);
         Lsn from = PgWalDirectory.needed(start.redo());
         try (WalSegmentFiles files = new WalSegmentFiles(directory, history, segmentSize)) {
             archive.read(source, history, from, wal.end(), (at, bytes) -> {

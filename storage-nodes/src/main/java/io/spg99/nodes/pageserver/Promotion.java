@@ -27,24 +27,12 @@ import java.util.stream.Stream;
  * The server of a seal: it replays to the cut, is promoted, and shuts down cleanly. Only this program
  * can log in, with the secret of a socket in a private directory. All methods block.
  */
-final class Promotion {
+record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration deadline) {
 
     static final String SOCKET = ".s.PGSQL.5432";
 
     /** PostgreSQL logs this after it has removed old requests for a promotion. */
     private static final String STANDBY = "entering standby mode";
-
-    private final Replay replay;
-    private final PostgresProcess server;
-    private final Path sockets;
-    private final Duration deadline;
-
-    private Promotion(Replay replay, PostgresProcess server, Path sockets, Duration deadline) {
-        this.replay = replay;
-        this.server = server;
-        this.sockets = sockets;
-        this.deadline = deadline;
-    }
 
     /**
      * Returns when the server has replayed exactly {@code wal} and accepts connections.

@@ -59,12 +59,8 @@ record RedoFiles(
             ReadThrough agent = ReadThrough.create(
                     pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking), settings);
             laid.tell(agent);
-            return new RedoFiles(
-                    pgdata,
-                    directory.content(),
-                    Optional.of(agent),
-                    library.get().environment(shared, pgdata),
-                    Optional.of(shared));
+            Map<String, String> environment = library.get().environment(shared, pgdata);
+            return new RedoFiles(pgdata, directory.content(), Optional.of(agent), environment, Optional.of(shared));
         } catch (IOException | RuntimeException e) {
             FileTree.delete(shared);
             throw e;

@@ -139,18 +139,9 @@ public final class RedoWorker implements SnapshotMaker {
             PageserverSettings settings,
             Clock clock)
             throws IOException {
-        return open(
-                binaries,
-                user,
-                images,
-                objects,
-                identity,
-                library,
-                directory,
-                settings,
-                clock,
-                () -> ManifestFormat.VERSION_2_IF_LARGE,
-                new WalUploader(objects, identity, () -> true));
+        WalUploader uploader = new WalUploader(objects, identity, () -> true);
+        Supplier<ManifestFormat> format = () -> ManifestFormat.VERSION_2_IF_LARGE;
+        return open(binaries, user, images, objects, identity, library, directory, settings, clock, format, uploader);
     }
 
     private RedoWorker(

@@ -4,6 +4,7 @@ import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
@@ -74,13 +75,8 @@ public final class RelationNames {
                 archive.read(base, lineage, manifest.walStart(), manifest.end(), wal);
             }
             replay.layFiles(base);
-            Promotion server = Promotion.start(
-                    replay,
-                    replay.takeWal(fetched, lineage, manifest.end()),
-                    sockets,
-                    deadline,
-                    List.of(),
-                    Optional.empty());
+            PgWalDirectory wal = replay.takeWal(fetched, lineage, manifest.end());
+            Promotion server = Promotion.start(replay, wal, sockets, deadline, List.of(), Optional.empty());
             return query(server.socket(), deadline, files);
         } catch (SQLException e) {
             throw new IOException(e.getMessage(), e);

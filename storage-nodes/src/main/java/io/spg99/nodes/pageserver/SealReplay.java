@@ -46,8 +46,19 @@ import org.slf4j.LoggerFactory;
 /**
  * Replays the source to the cut, and turns the result into a timeline that looks newly created: it has a system
  * identifier of its own, and its WAL begins on TLI 1 with one shutdown checkpoint. Blocks.
+ *
+ * @param store the new timeline's
+ * @param archive the source's
  */
-final class SealReplay {
+record SealReplay(
+        Replayer replayer,
+        ObjectStore objects,
+        SnapshotStore store,
+        WalArchive archive,
+        Clock clock,
+        SealRequest request,
+        PhaseTimes times,
+        Preparer preparer) {
 
     private static final Logger LOG = LoggerFactory.getLogger(SealReplay.class);
 
@@ -74,38 +85,6 @@ final class SealReplay {
     }
 
     private record Promoted(String databaseName, SealStatements.Kept kept) {}
-
-    private final Replayer replayer;
-    private final ObjectStore objects;
-    private final SnapshotStore store;
-    private final WalArchive archive;
-    private final Clock clock;
-    private final SealRequest request;
-    private final PhaseTimes times;
-    private final Preparer preparer;
-
-    /**
-     * @param store   the new timeline's
-     * @param archive the source's
-     */
-    SealReplay(
-            Replayer replayer,
-            ObjectStore objects,
-            SnapshotStore store,
-            WalArchive archive,
-            Clock clock,
-            SealRequest request,
-            PhaseTimes times,
-            Preparer preparer) {
-        this.replayer = replayer;
-        this.objects = objects;
-        this.store = store;
-        this.archive = archive;
-        this.clock = clock;
-        this.request = request;
-        this.times = times;
-        this.preparer = preparer;
-    }
 
     /**
      * Does what {@link SealProtocol.Replay#run} describes.

@@ -22,8 +22,12 @@ import java.util.List;
 import java.util.Optional;
 import org.postgresql.PGConnection;
 
-/** The SQL of a seal. It connects to the tenant's database only to roll prepared transactions back. */
-final class SealStatements {
+/**
+ * The SQL of a seal. It connects to the tenant's database only to roll prepared transactions back.
+ *
+ * @param limit for each statement
+ */
+record SealStatements(Path socket, Duration limit) {
 
     private static final int MOST_LISTED = 100;
 
@@ -62,15 +66,6 @@ final class SealStatements {
      * @param logins empty if there are too many to store
      */
     record Kept(List<String> preparedTransactions, Optional<List<RoleLogin>> logins) {}
-
-    private final Path socket;
-    private final Duration limit;
-
-    /** @param limit for each statement */
-    SealStatements(Path socket, Duration limit) {
-        this.socket = socket;
-        this.limit = limit;
-    }
 
     /** Gives the tenant's database its name, and returns what is kept. Blocks. */
     Kept run(String name, Contents contents) throws IOException {

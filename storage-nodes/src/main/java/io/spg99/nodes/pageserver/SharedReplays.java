@@ -105,13 +105,10 @@ final class SharedReplays {
     private Key key(SealRequest request, Optional<Manifest> start, WalArchive.End wal) {
         TimelineId source = request.source().timeline();
         Optional<Instant> time = request.cut().time();
-        return new Key(
-                source,
-                request.image(),
-                start.map(SnapshotStore::name),
-                start.map(new SnapshotStore(objects, source)::objectsOf).orElse(List.of()),
-                time.isPresent() ? time.get() : wal.end(),
-                request.contents());
+        List<StoredObject> stored =
+                start.map(new SnapshotStore(objects, source)::objectsOf).orElse(List.of());
+        Object cut = time.isPresent() ? time.get() : wal.end();
+        return new Key(source, request.image(), start.map(SnapshotStore::name), stored, cut, request.contents());
     }
 
     private synchronized Moment moment(Key key) {

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes the start object of a snapshot, by making the reads of a start and recording them. Blocks. */
-final class StartObjects {
+record StartObjects(ObjectStore objects, BaseFiles images) {
 
     private static final Logger LOG = LoggerFactory.getLogger(StartObjects.class);
 
@@ -39,14 +39,6 @@ final class StartObjects {
 
     /** PostgreSQL's FirstNormalObjectId. The system catalogs have lower numbers, until one is rewritten. */
     private static final int FIRST_USER_RELATION = 16_384;
-
-    private final ObjectStore objects;
-    private final BaseFiles images;
-
-    StartObjects(ObjectStore objects, BaseFiles images) {
-        this.objects = objects;
-        this.images = images;
-    }
 
     /** Does nothing unless the snapshot's generation has shut down at its end, which its shutdown state proves. */
     void write(Manifest snapshot) throws IOException {

@@ -81,11 +81,8 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
             Runnable diskFailed) {
 
         WalSource source() {
-            return new WalSource(
-                    settings.id(),
-                    settings.publicHost(),
-                    server.port(),
-                    server.socket().map(Path::toString).orElse(null));
+            String socket = server.socket().map(Path::toString).orElse(null);
+            return new WalSource(settings.id(), settings.publicHost(), server.port(), socket);
         }
 
         void close() throws IOException {
@@ -168,22 +165,18 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
         context.setLoggerName(Safekeeper.class);
         this.id = parts.settings().id();
         this.parts = parts;
-        this.timelines = new TimelineActors<>(context, this::open, DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
+        DispatcherSelector dispatcher = DispatcherSelector.fromConfig(TIMELINE_DISPATCHER);
+        this.timelines = new TimelineActors<>(context, this::open, dispatcher);
         known.forEach(timeline -> closed.put(timeline, SafekeeperTimeline.Memory.NONE));
-        this.seat = context.spawn(
-                StoreSeat.create(new StoreSeat.Home(
-                        parts.seat(), parts.served(), parts.sleepers(), context.getSelf(), caughtUp)),
-                "seat",
-                DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
+        StoreSeat.Home home =
+                new StoreSeat.Home(parts.seat(), parts.served(), parts.sleepers(), context.getSelf(), caughtUp);
+        this.seat = context.spawn(StoreSeat.create(home), "seat", dispatcher);
         context.watch(seat);
         parts.sleepers()
                 .openWith(timeline -> context.getSelf()
                         .tell(new SafekeeperCommand.GetPosition(
                                 timeline, context.getSystem().ignoreRef())));
-        context.spawn(
-                StartupScan.create(known, parts.sleepers()::add, context.getSelf(), seat),
-                "opening",
-                DispatcherSelector.fromConfig(TIMELINE_DISPATCHER));
+        context.spawn(StartupScan.create(known, parts.sleepers()::add, context.getSelf(), seat), "opening", dispatcher);
         context.getLog()
                 .info(
                         "safekeeper={} up: timelines={} wal={}:{}",
@@ -260,12 +253,11 @@ public final class Safekeeper extends AbstractBehavior<SafekeeperCommand> {
     private Behavior<SafekeeperCommand> onTerminated(Terminated ended) {
         if (seat.equals(ended.getRef().unsafeUpcast())) {
             replaced = true;
-            getContext()
-                    .getSystem()
-                    .receptionist()
-                    .tell(Receptionist.deregister(
-                            ReceptionistSafekeepers.key(parts.settings().group(), id),
-                            getContext().getSelf()));
+            ActorRef<Receptionist.Command> receptionist =
+                    getContext().getSystem().receptionist();
+            receptionist.tell(Receptionist.deregister(
+                    ReceptionistSafekeepers.key(parts.settings().group(), id),
+                    getContext().getSelf()));
             getContext().getChildren().forEach(getContext()::stop);
             return this;
         }

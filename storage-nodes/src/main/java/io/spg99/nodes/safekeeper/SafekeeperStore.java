@@ -26,17 +26,7 @@ import org.jspecify.annotations.Nullable;
  * timelines/ID/        control file and segments of a timeline
  * </pre>
  */
-final class SafekeeperStore implements Closeable {
-
-    private final Path timelines;
-    private final FileChannel lockFile;
-    private final SpareSegments spares;
-
-    private SafekeeperStore(Path timelines, FileChannel lockFile, SpareSegments spares) {
-        this.timelines = timelines;
-        this.lockFile = lockFile;
-        this.spares = spares;
-    }
+record SafekeeperStore(Path timelinesDirectory, FileChannel lockFile, SpareSegments spares) implements Closeable {
 
     /** @throws IOException if the directory cannot be used, or another instance uses it */
     static SafekeeperStore open(Path directory) throws IOException {
@@ -68,7 +58,7 @@ final class SafekeeperStore implements Closeable {
 
     /** Timelines that have a directory. */
     List<TimelineId> timelines() throws IOException {
-        return FileTree.children(timelines).stream()
+        return FileTree.children(timelinesDirectory).stream()
                 .flatMap(file -> TimelineId.parse(String.valueOf(file.getFileName())).stream())
                 .toList();
     }
@@ -88,7 +78,7 @@ final class SafekeeperStore implements Closeable {
     }
 
     private Path directory(TimelineId timeline) {
-        return timelines.resolve(timeline.value());
+        return timelinesDirectory.resolve(timeline.value());
     }
 
     @Override

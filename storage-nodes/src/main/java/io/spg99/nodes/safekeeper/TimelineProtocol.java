@@ -265,6 +265,10 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         return Optional.ofNullable(promisee);
     }
 
+    private Logger logger() {
+        return world.log().get();
+    }
+
     private void onCommand(SafekeeperCommand command) {
         act(command);
         noteUse();
@@ -354,9 +358,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         tidySoon();
         TimelineLog.View view = opened.view();
         // Thousands of others sleep.
-        world.log()
-                .get()
-                .atLevel(opened.wasSearched() ? Level.INFO : Level.DEBUG)
+        logger().atLevel(opened.wasSearched() ? Level.INFO : Level.DEBUG)
                 .log(
                         "timeline={} safekeeper={} open: promised={} generation={} flushed={}",
                         timeline,
@@ -369,9 +371,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     private String fail(Throwable trouble) {
         String reason = String.valueOf(trouble.getMessage());
         if (!reason.equals(failure)) {
-            world.log()
-                    .get()
-                    .error("timeline={} safekeeper={} failed and will be reopened later: {}", timeline, id, reason);
+            logger().error("timeline={} safekeeper={} failed and will be reopened later: {}", timeline, id, reason);
         }
         stopReceiver();
         stopFetch(new SafekeeperReply.Failed(id, timeline, reason));
@@ -393,7 +393,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             try {
                 open.close();
             } catch (IOException e) {
-                world.log().get().warn("timeline={} safekeeper={} cannot close: {}", timeline, id, e.toString());
+                logger().warn("timeline={} safekeeper={} cannot close: {}", timeline, id, e.toString());
             }
         }
     }
@@ -417,7 +417,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         if (open == null || open.failed()) {
             return new SafekeeperReply.Failed(id, timeline, fail(trouble));
         }
-        world.log().get().warn("timeline={} safekeeper={} cannot: {}", timeline, id, trouble.getMessage());
+        logger().warn("timeline={} safekeeper={} cannot: {}", timeline, id, trouble.getMessage());
         return new SafekeeperReply.Failed(id, timeline, String.valueOf(trouble.getMessage()));
     }
 
@@ -456,7 +456,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 TimelineBase base = restore.base();
                 opened(TimelineLog.restore(
                         world.disks().create(base.segmentSize()), base, restore.generation(), restore.ownerToken()));
-                world.log().get().warn("timeline={} safekeeper={} was recreated after its data was lost", timeline, id);
+                logger().warn("timeline={} safekeeper={} was recreated after its data was lost", timeline, id);
             } else {
                 if (restore.had()) {
                     open.disown();
@@ -478,7 +478,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         closeLog();
         try {
             world.disks().delete();
-            world.log().get().info("timeline={} safekeeper={} deleted", timeline, id);
+            logger().info("timeline={} safekeeper={} deleted", timeline, id);
             failure = null;
             timers.cancel(Tick.REOPEN);
             // The actor stays for a while, so that messages in flight still get a reply.
@@ -509,9 +509,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             if (before != view.promised()) {
                 tidySoon();
                 tellSuperseded(asker, before, view.promised());
-                world.log()
-                        .get()
-                        .info(
+                logger().info(
                                 "timeline={} safekeeper={} promised {} -> {}, flushed={}",
                                 timeline,
                                 id,
@@ -592,9 +590,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
     }
 
     private void fetch(TimelineLog open, SafekeeperCommand.Establish establish, Lsn from) {
-        world.log()
-                .get()
-                .info(
+        logger().info(
                         "timeline={} safekeeper={} fetches {}..{} for generation={}",
                         timeline,
                         id,
@@ -861,7 +857,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             Lsn before = open.view().horizon();
             Lsn after = open.trim(trim.generation(), trim.horizon());
             if (after.isAfter(before)) {
-                world.log().get().info("timeline={} safekeeper={} removed WAL {}..{}", timeline, id, before, after);
+                logger().info("timeline={} safekeeper={} removed WAL {}..{}", timeline, id, before, after);
             }
         } catch (IOException e) {
             trouble(trim.generation(), e);
@@ -878,9 +874,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             try {
                 open.rest();
             } catch (IOException e) {
-                world.log()
-                        .get()
-                        .warn(
+                logger().warn(
                                 "timeline={} safekeeper={} cannot save its state at shutdown: {}",
                                 timeline,
                                 id,

@@ -20,22 +20,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A start object belongs to the snapshot at the clean shutdown of its generation. No newer snapshot can exist
  * until another generation has started. The next start therefore needs one object, and no listing.
+ *
+ * @param beside runs a request in parallel with the caller's, without a queue
  */
-public final class Basebackups {
+public record Basebackups(ObjectStore objects, Executor beside) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Basebackups.class);
 
     /** A larger manifest is not copied into a basebackup. Its reader fetches it. */
     private static final int MOST_MANIFEST_BYTES = PageService.MOST_BYTES / 2;
-
-    private final ObjectStore objects;
-    private final Executor beside;
-
-    /** @param beside runs a request in parallel with the caller's, without a queue */
-    public Basebackups(ObjectStore objects, Executor beside) {
-        this.objects = objects;
-        this.beside = beside;
-    }
 
     /**
      * Takes one round trip after a clean shutdown whose snapshot is made, and otherwise two.

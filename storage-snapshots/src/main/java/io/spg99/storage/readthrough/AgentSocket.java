@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable
  * </pre>
  */
-final class AgentSocket {
+record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop loop) {
 
     /** All parts of the agent log under one name. */
     private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
@@ -51,18 +51,6 @@ final class AgentSocket {
         Connection(SocketChannel channel) {
             this.channel = channel;
         }
-    }
-
-    private final Path pgdata;
-    private final PresenceMap map;
-    private final BlockFetcher fetcher;
-    private final EventLoop loop;
-
-    AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop loop) {
-        this.pgdata = pgdata;
-        this.map = map;
-        this.fetcher = fetcher;
-        this.loop = loop;
     }
 
     /** Creates the socket for PostgreSQL's {@code user}. Must be called before the loop starts. */

@@ -18,24 +18,13 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Creates the relation files of one data directory and writes blocks into them. Files are named by their index in the
  * {@link PresenceMap}. Any thread may call it, and calls block on the disk.
+ *
+ * @param creationLimit how long to wait for another thread or process that is creating a file
  */
-final class BlockFiles {
+record BlockFiles(Path pgdata, OsUser user, PresenceMap map, Duration creationLimit) {
 
     /** Creating a file takes about this long. The creator may be another process, which sends no signal at the end. */
     private static final Duration CREATION_POLL = Duration.ofNanos(200_000);
-
-    private final Path pgdata;
-    private final OsUser user;
-    private final PresenceMap map;
-    private final Duration creationLimit;
-
-    /** @param creationLimit how long to wait for another thread or process that is creating a file */
-    BlockFiles(Path pgdata, OsUser user, PresenceMap map, Duration creationLimit) {
-        this.pgdata = pgdata;
-        this.user = user;
-        this.map = map;
-        this.creationLimit = creationLimit;
-    }
 
     private Path path(int file) {
         return pgdata.resolve(map.file(file).path());

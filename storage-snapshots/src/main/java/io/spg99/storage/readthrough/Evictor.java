@@ -375,10 +375,8 @@ final class Evictor {
     private boolean punchOut(int file, int first, int end, HolePunch program) throws IOException {
         map.countEviction(file);
         try {
-            program.punch(
-                    map.file(file).path(),
-                    (long) first * RelationFile.BLOCK,
-                    (long) (end - first) * RelationFile.BLOCK);
+            long offset = (long) first * RelationFile.BLOCK;
+            program.punch(map.file(file).path(), offset, (long) (end - first) * RelationFile.BLOCK);
             return true;
         } catch (HolePunch.NoHolesException e) {
             withoutHoles = true;

@@ -62,7 +62,7 @@ public final class Collector {
         this.parallel = parallel;
         this.pins = new Pins(objects);
         this.snapshots = new SnapshotRetention(grace, parallel);
-        this.deleted = new DeletedTimelines(objects, snapshots, clock, parallel);
+        this.deleted = new DeletedTimelines(objects, snapshots, clock, parallel, pins);
     }
 
     /**

@@ -22,26 +22,12 @@ import java.util.List;
  * The markers {@code deleted/<id>}, and the objects of the timelines that have one. A marker holds the time of the
  * deletion as ISO 8601 text. All methods block.
  */
-final class DeletedTimelines {
+record DeletedTimelines(ObjectStore objects, SnapshotRetention snapshots, Clock clock, int parallel, Pins pins) {
 
     /** For this long, sweeps remove what a compute, a redo worker or a seal still writes for a deleted timeline. */
     private static final Duration LATE_WRITES = Duration.ofHours(1);
 
     private static final int LONGEST_MARKER = 64;
-
-    private final ObjectStore objects;
-    private final SnapshotRetention snapshots;
-    private final Clock clock;
-    private final int parallel;
-    private final Pins pins;
-
-    DeletedTimelines(ObjectStore objects, SnapshotRetention snapshots, Clock clock, int parallel) {
-        this.objects = objects;
-        this.snapshots = snapshots;
-        this.clock = clock;
-        this.parallel = parallel;
-        this.pins = new Pins(objects);
-    }
 
     static String prefix(TimelineId timeline) {
         return "timelines/" + timeline + "/";

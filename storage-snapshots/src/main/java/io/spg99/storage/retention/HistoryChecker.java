@@ -14,6 +14,7 @@ import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.thread.IoSupplier;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
@@ -220,12 +221,7 @@ public final class HistoryChecker {
         return new Leftovers(objects, parallel, windows, now).find();
     }
 
-    @FunctionalInterface
-    private interface Look {
-        List<String> findings() throws IOException;
-    }
-
-    private List<Finding> lasting(Rule rule, TimelineId timeline, Look look) throws IOException {
+    private List<Finding> lasting(Rule rule, TimelineId timeline, IoSupplier<List<String>> look) throws IOException {
         List<String> lasting = new ArrayList<>(once(look));
         for (int i = 1; i < LOOKS && !lasting.isEmpty(); i++) {
             lasting.retainAll(new HashSet<>(once(look)));
@@ -237,9 +233,9 @@ public final class HistoryChecker {
                         .toList();
     }
 
-    private static List<String> once(Look look) throws IOException {
+    private static List<String> once(IoSupplier<List<String>> look) throws IOException {
         try {
-            return look.findings();
+            return look.get();
         } catch (CorruptSnapshotException | FileNotFoundException e) {
             return List.of(String.valueOf(e.getMessage()));
         }

@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /** A PostgreSQL data directory as snapshots see it. */
-public final class DataDirectory {
+public record DataDirectory(Path root) {
 
     /** Directories at the top of which everything is kept. Of all others only the directory itself is. */
     private static final Set<String> KEPT = Set.of(
@@ -38,16 +38,6 @@ public final class DataDirectory {
     /** Temporary relations and sort files; what PostgreSQL itself removes when it begins to recover. */
     private static final Pattern TRANSIENT =
             Pattern.compile("(.*/)?(t[0-9]+_[0-9]+.*|pgsql_tmp.*|pg_internal\\.init.*|[^/]*\\.tmp)");
-
-    private final Path root;
-
-    public DataDirectory(Path root) {
-        this.root = root;
-    }
-
-    Path root() {
-        return root;
-    }
 
     /** What tells whether a file was written to. */
     public record Stamp(long size, long modifiedNanos) {}

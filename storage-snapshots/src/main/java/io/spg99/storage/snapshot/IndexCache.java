@@ -106,12 +106,10 @@ public final class IndexCache {
         await(others.values());
         others.keySet().forEach(source -> peek(source).ifPresent(entry -> found.put(source, entry)));
         // The other thread may have failed for a reason that does not concern this one.
-        load(
-                objects,
-                others.keySet().stream()
-                        .filter(source -> !found.containsKey(source))
-                        .toList(),
-                found);
+        List<Source<E>> missing = others.keySet().stream()
+                .filter(source -> !found.containsKey(source))
+                .toList();
+        load(objects, missing, found);
         return sources.stream()
                 .map(source -> Objects.requireNonNull(found.get(source)))
                 .toList();

@@ -112,18 +112,7 @@ public record Manifest(
                         layer.name(), layer.blocks(), layer.bytes(), orOwn(layer.owner()), layer.blocksInTables()))
                 .toList();
         List<SnapshotFile> sharing = files.stream().map(this::shared).toList();
-        return new Manifest(
-                child,
-                systemIdentifier,
-                segmentSize,
-                image,
-                generation,
-                redo,
-                end,
-                madeAtMillis,
-                shared,
-                directories,
-                sharing);
+        return with(child, systemIdentifier, image, shared, directories, sharing);
     }
 
     private SnapshotFile shared(SnapshotFile file) {
@@ -141,7 +130,7 @@ public record Manifest(
     }
 
     public Manifest withSystemIdentifier(long identifier) {
-        return with(identifier, image);
+        return with(timeline, identifier, image, layers, directories, files);
     }
 
     /** The oldest version of the stored format that can express this manifest. */
@@ -182,21 +171,21 @@ public record Manifest(
 
     /** The same files over a copy of the base image that has another key. */
     public Manifest withImage(String copy) {
-        return with(systemIdentifier, copy);
+        return with(timeline, systemIdentifier, copy, layers, directories, files);
     }
 
-    private Manifest with(long newSystemIdentifier, String newImage) {
+    Manifest withContent(List<String> paths, List<SnapshotFile> content) {
+        return with(timeline, systemIdentifier, image, layers, paths, content);
+    }
+
+    private Manifest with(
+            TimelineId owner,
+            long identifier,
+            String key,
+            List<Layer> stored,
+            List<String> paths,
+            List<SnapshotFile> content) {
         return new Manifest(
-                timeline,
-                newSystemIdentifier,
-                segmentSize,
-                newImage,
-                generation,
-                redo,
-                end,
-                madeAtMillis,
-                layers,
-                directories,
-                files);
+                owner, identifier, segmentSize, key, generation, redo, end, madeAtMillis, stored, paths, content);
     }
 }

@@ -199,15 +199,13 @@ final class ManifestCodec {
         }
         List<Layer> layers = new ArrayList<>();
         for (int count = in.count(); count > 0; count--) {
+            String name = in.text();
+            int blocks = in.integer();
+            long bytes = in.number();
             layers.add(
                     version > 1
-                            ? new Layer(
-                                    in.text(),
-                                    in.integer(),
-                                    in.number(),
-                                    owners.get(in.upTo(owners.size() - 1)),
-                                    in.integer())
-                            : new Layer(in.text(), in.integer(), in.number()));
+                            ? new Layer(name, blocks, bytes, owners.get(in.upTo(owners.size() - 1)), in.integer())
+                            : new Layer(name, blocks, bytes));
         }
         List<TableObject> tableObjects = new ArrayList<>();
         for (int count = version > 1 ? in.count() : 0; count > 0; count--) {
@@ -249,19 +247,7 @@ final class ManifestCodec {
                                     readTable(in, head.tableObjects().get(object - 1))));
         }
         in.requireEnd();
-        Manifest start = head.manifest();
-        return new Manifest(
-                start.timeline(),
-                start.systemIdentifier(),
-                start.segmentSize(),
-                start.image(),
-                start.generation(),
-                start.redo(),
-                start.end(),
-                start.madeAtMillis(),
-                start.layers(),
-                directories,
-                files);
+        return head.manifest().withContent(directories, files);
     }
 
     private static StoredTable readTable(BodyReader in, TableObject object) {

@@ -119,15 +119,9 @@ public final class ManifestHeads {
             Manifest manifest = head.manifest();
             List<StoredObject> objects = new ArrayList<>(store.objectsOf(manifest.layers(), head.tableObjects()));
             objects.replaceAll(object -> shared.computeIfAbsent(object, first -> first));
-            return new Found(
-                    name,
-                    true,
-                    Optional.of(new Head(
-                            name,
-                            manifest.segmentSize(),
-                            manifest.walStart(),
-                            manifest.madeAtMillis(),
-                            List.copyOf(objects))));
+            List<StoredObject> used = List.copyOf(objects);
+            Head known = new Head(name, manifest.segmentSize(), manifest.walStart(), manifest.madeAtMillis(), used);
+            return new Found(name, true, Optional.of(known));
         } catch (CorruptSnapshotException e) {
             LOG.error("no layers and no WAL are deleted while a manifest is damaged: {}", e.getMessage());
             return new Found(name, true, Optional.empty());

@@ -41,12 +41,10 @@ final class OpenLayers {
                 found.put(number, index);
             }
         }
-        List<LayerIndex> loaded = store.indexes()
-                .get(
-                        store.objects(),
-                        missing.stream()
-                                .map(number -> store.indexOf(layers.get(number)))
-                                .toList());
+        List<LayerIndex.Source> sources = missing.stream()
+                .map(number -> store.indexOf(layers.get(number)))
+                .toList();
+        List<LayerIndex> loaded = store.indexes().get(store.objects(), sources);
         for (int i = 0; i < missing.size(); i++) {
             found.put(missing.get(i), loaded.get(i));
             if (store.indexes().isOversized(loaded.get(i))) {

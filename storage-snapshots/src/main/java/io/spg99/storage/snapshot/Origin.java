@@ -139,12 +139,9 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
             throw new IllegalArgumentException("its manifest cannot be read", e);
         }
         in.requireEnd();
-        TimelineBase base = new TimelineBase(
-                first.timeline(),
-                first.systemIdentifier(),
-                first.segmentSize(),
-                first.end().plus(-firstWal.length),
-                firstWal);
+        Lsn start = first.end().plus(-firstWal.length);
+        TimelineBase base =
+                new TimelineBase(first.timeline(), first.systemIdentifier(), first.segmentSize(), start, firstWal);
         Sealed sealed = new Sealed(first.image(), base, cut, lastCommitAt, prepared, storedBytes);
         return new Origin(sealed, source, owner, madeAt, first);
     }

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>The pin of a seal stays until the child needs nothing, and a limit only narrows it. If a limit replaced the pin,
  * a listing, which is not atomic, could miss both. A listing that misses a limit merely keeps more.
  */
-public final class Pins {
+public record Pins(ObjectStore objects) {
 
     /** The prefix of the markers of deleted timelines. */
     public static final String DELETED = "deleted/";
@@ -48,12 +48,6 @@ public final class Pins {
             Pattern.compile("([0-9a-f]{32})-(?:seal-[0-9A-F]{16}|only-([0-9A-F]{8})-[0-9a-f-]{36})");
 
     private static final Pattern TIMELINE = Pattern.compile("[0-9a-f]{32}");
-
-    private final ObjectStore objects;
-
-    public Pins(ObjectStore objects) {
-        this.objects = objects;
-    }
 
     /** The result of an attempt to pin. Only {@link #PINNED} leaves a pin. */
     public enum Outcome {

@@ -7,23 +7,15 @@ import java.util.List;
 import java.util.Optional;
 
 /** Finds the runs of a manifest's files, and loads their run tables on demand. Thread-safe. */
-final class RunTables {
+record RunTables(SnapshotStore store, Manifest manifest) {
 
     /** The tables that are loaded with one call have at most this many runs, 12 MB. */
     private static final int RUNS_AT_ONCE = RunTable.MOST_RUNS;
-
-    private final SnapshotStore store;
-    private final Manifest manifest;
 
     /** Receives the runs of the file with number {@code index} in the list that was passed. */
     @FunctionalInterface
     interface Visitor {
         void visit(int index, FileRuns runs) throws IOException;
-    }
-
-    RunTables(SnapshotStore store, Manifest manifest) {
-        this.store = store;
-        this.manifest = manifest;
     }
 
     /** The runs if they are in memory. Does not block. */

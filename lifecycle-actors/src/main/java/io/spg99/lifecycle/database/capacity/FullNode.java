@@ -119,13 +119,12 @@ public final class FullNode {
             }
         }
         if (moved == generation) {
-            moving.onMove(
-                    database,
-                    new Move(
-                            MoveKind.GENERATION,
-                            generation,
-                            false,
-                            actor.context().getSystem().ignoreRef()));
+            Move move = new Move(
+                    MoveKind.GENERATION,
+                    generation,
+                    false,
+                    actor.context().getSystem().ignoreRef());
+            moving.onMove(database, move);
         }
     }
 }

@@ -132,10 +132,7 @@ public final class PoolsChild {
      * Later clients wake the database.
      */
     public void refuseWaiting(Existing database) {
-        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
-                "57P03",
-                "database \"" + database.spec().name() + "\" was stopped by request while it was starting",
-                "Connect again to start it.")));
+        refuse(database, "57P03", "was stopped by request while it was starting", "Connect again to start it.");
         tell(PoolsCommand.Admit.INSTANCE);
     }
 
@@ -145,34 +142,34 @@ public final class PoolsChild {
      */
     public void refuseAfterFailedWake(Existing database, boolean lacksBuild) {
         spawnIfAbsent(database);
-        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+        refuse(
+                database,
                 "58000",
-                "database \"" + database.spec().name() + "\" cannot be started"
-                        + (lacksBuild ? ", because " + missingBuild(database) : ""),
+                "cannot be started" + (lacksBuild ? ", because " + missingBuild(database) : ""),
                 "Try again in " + actor.timings().errorPause().toSeconds()
-                        + " s. The database's last_error, which 'spg99 db show' prints, has the cause.")));
+                        + " s. The database's last_error, which 'spg99 db show' prints, has the cause.");
     }
 
     /** Refuses the clients that wait now. Later clients try another wake. */
     public void refuseForLackOfRoom(Existing database, GenerationEvent.AwaitsRoom cause) {
-        tell(
-                new PoolsCommand.Refuse(
-                        new LeaseEvent.Refused(
-                                "53000",
-                                "database \"" + database.spec().name() + "\" cannot wake, because " + cause.reason(),
-                                cause.tooLarge()
-                                        ? "Choose a smaller size with 'spg99 db scale', or ask the operator for a larger compute node."
-                                        : "Try again later. The operator can add a compute node; 'spg99 nodes' shows the room that is left.")));
+        refuse(
+                database,
+                "53000",
+                "cannot wake, because " + cause.reason(),
+                cause.tooLarge()
+                        ? "Choose a smaller size with 'spg99 db scale', or ask the operator for a larger compute node."
+                        : "Try again later. The operator can add a compute node; 'spg99 nodes' shows the room that is left.");
         tell(PoolsCommand.Admit.INSTANCE);
     }
 
     /** Refuses all clients until the pools are told to admit them again. */
     public void refuseUnrecoverable(Existing database) {
         spawnIfAbsent(database);
-        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
+        refuse(
+                database,
                 "58000",
-                "database \"" + database.spec().name() + "\" cannot be recovered from object storage",
-                "The database's last_error, which 'spg99 db show' prints, has the cause.")));
+                "cannot be recovered from object storage",
+                "The database's last_error, which 'spg99 db show' prints, has the cause.");
     }
 
     /** Like {@link #refuseUnrecoverable}, when a missing build is why the seal of a recovery has failed. */
@@ -195,15 +192,17 @@ public final class PoolsChild {
 
     private void refuseUntilRepaired(Existing database, String cause, String repair) {
         spawnIfAbsent(database);
-        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(
-                "58000",
-                "database \"" + database.spec().name() + "\" cannot be started, because " + cause,
-                "The operator must " + repair + ".")));
+        refuse(database, "58000", "cannot be started, because " + cause, "The operator must " + repair + ".");
     }
 
     public void refuseDuringDeletion() {
         tell(new PoolsCommand.Refuse(
                 new LeaseEvent.Refused("57P03", "database is being deleted", "Use another database.")));
+    }
+
+    private void refuse(Existing database, String sqlState, String what, String hint) {
+        String message = "database \"" + database.spec().name() + "\" " + what;
+        tell(new PoolsCommand.Refuse(new LeaseEvent.Refused(sqlState, message, hint)));
     }
 
     // ---- activity -----------------------------------------------------------------------------------------------

@@ -59,32 +59,23 @@ public final class QuorumChild {
 
     /** Asks the Safekeepers for their promises to {@code generation}. */
     public void prepare(Existing database, int generation) {
+        boolean first = generation == database.timelines().firstGeneration();
         requests.ask(
                 spawnIfAbsent(database.made()),
-                replyTo -> new QuorumCommand.Prepare(
-                        generation,
-                        replyTo,
-                        events,
-                        generation == database.timelines().firstGeneration()),
+                replyTo -> new QuorumCommand.Prepare(generation, replyTo, events, first),
                 actor.timings().prepareTimeout());
     }
 
     /** Asks the Safekeepers to follow the writer. The timeout is long enough that the boot deadline comes first. */
     public void followWriter(Existing database, WriterAddress writer) {
-        follow(
-                database,
-                database.generation(),
-                writer,
-                actor.timings().bootDeadline().multipliedBy(2));
+        Duration timeout = actor.timings().bootDeadline().multipliedBy(2);
+        follow(database, database.generation(), writer, timeout);
     }
 
     /** Asks the Safekeepers to follow the candidate of a handoff. */
     public void followCandidate(Existing database, WriterAddress candidate) {
-        follow(
-                database,
-                database.scaling().candidate(),
-                candidate,
-                actor.timings().bootDeadline());
+        Duration timeout = actor.timings().bootDeadline();
+        follow(database, database.scaling().candidate(), candidate, timeout);
     }
 
     private void follow(Existing database, int generation, WriterAddress writer, Duration timeout) {

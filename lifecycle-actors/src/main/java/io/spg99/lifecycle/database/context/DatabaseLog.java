@@ -7,17 +7,12 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.MDC;
 
-/** The log of one Database actor. Each line has the database's id in its MDC. Only the actor's thread may use it. */
-public final class DatabaseLog {
-
-    private final String id;
-    private final Supplier<Logger> logger;
-
-    /** @param logger is called for each line, because Pekko fills in its own MDC values at that call */
-    public DatabaseLog(String id, Supplier<Logger> logger) {
-        this.id = id;
-        this.logger = logger;
-    }
+/**
+ * The log of one Database actor. Each line has the database's id in its MDC. Only the actor's thread may use it.
+ *
+ * @param logger is called for each line, because Pekko fills in its own MDC values at that call
+ */
+public record DatabaseLog(String id, Supplier<Logger> logger) {
 
     /** Makes the node's log show the database's name wherever a line has the ID of the database or its timeline. */
     public void name(DatabaseState state) {

@@ -12,15 +12,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
 /** The timers of one Database actor. Starting a timer that is already running replaces it. */
-public final class DatabaseTimers {
-
-    private final ActorContext<Command> context;
-    private final TimerScheduler<Command> timers;
-
-    public DatabaseTimers(ActorContext<Command> context, TimerScheduler<Command> timers) {
-        this.context = context;
-        this.timers = timers;
-    }
+public record DatabaseTimers(ActorContext<Command> context, TimerScheduler<Command> timers) {
 
     public void start(Timer timer, Duration after) {
         timers.startSingleTimer(timer, new Elapsed(timer), after);

@@ -440,11 +440,9 @@ public final class Archiving {
         lastFailure = Optional.empty();
         boolean last = upload.promised() > 0;
         Instant completeAt = upload.completeAt().orElseGet(() -> Window.archivedAt(database, storage.known(database)));
-        storage.onArchived(
-                database,
-                new Measures.Archive(
-                        upload.wal().end(), completeAt, last ? upload.wal().generation() : 0, upload.promised()),
-                upload.seenAt());
+        Measures.Archive archive = new Measures.Archive(
+                upload.wal().end(), completeAt, last ? upload.wal().generation() : 0, upload.promised());
+        storage.onArchived(database, archive, upload.seenAt());
         answer(database, caller -> caller.number() <= upload.callers(), true);
         if (finishing) {
             uploadOrLeave(database);

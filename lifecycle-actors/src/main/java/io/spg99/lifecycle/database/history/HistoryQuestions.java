@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Answers where a moment is in a database's history, and what that history holds. Neither wakes the database. */
-public final class HistoryQuestions {
+public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, Archiving archiving) {
 
     /** Shorter than the API's limit for a request, so that the caller learns the cause. */
     private static final Duration LOCATE_LIMIT = Duration.ofSeconds(8);
@@ -31,16 +31,6 @@ public final class HistoryQuestions {
 
     /** Commit times come from the writer's clock, which may be behind the actor's. */
     private static final Duration CLOCK_SKEW = Duration.ofMinutes(1);
-
-    private final DatabaseContext actor;
-    private final StorageProgress storage;
-    private final Archiving archiving;
-
-    public HistoryQuestions(DatabaseContext actor, StorageProgress storage, Archiving archiving) {
-        this.actor = actor;
-        this.storage = storage;
-        this.archiving = archiving;
-    }
 
     public void onLocate(Existing database, Database.Locate locate) {
         Optional<HistoryReply> refusal = refusal(database)

@@ -197,12 +197,10 @@ public final class Restoration {
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
     private void noteLosses(Existing database) {
         List<String> logins = seal.map(SealResult.Made::missingLogins).orElse(List.of());
+        List<Fact.MissingLogin> missing =
+                logins.stream().map(Fact.MissingLogin::new).toList();
         status.operations()
-                .setLosses(checks.check(
-                                database,
-                                running(database),
-                                logins.stream().map(Fact.MissingLogin::new).toList())
-                        .losses());
+                .setLosses(checks.check(database, running(database), missing).losses());
     }
 
     private Step.Go start(

@@ -18,15 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Asks {@link Preflight} whether a {@link Restoration} may begin, and what it loses. */
-final class RestoreChecks {
-
-    private final DatabaseContext actor;
-    private final StorageProgress storage;
-
-    RestoreChecks(DatabaseContext actor, StorageProgress storage) {
-        this.actor = actor;
-        this.storage = storage;
-    }
+record RestoreChecks(DatabaseContext actor, StorageProgress storage) {
 
     Optional<Obstacle> ofRestore(Existing database, Copy asked) {
         return ofRequest(database, asked, StateFacts.forReplacing(database, actor.services()));
@@ -45,12 +37,9 @@ final class RestoreChecks {
     }
 
     private Optional<Obstacle> ofRequest(Existing database, Copy asked, List<Fact> facts) {
-        return check(
-                        database,
-                        Optional.of(asked),
-                        Stream.concat(facts.stream(), StateFacts.ofRequest(database, asked).stream())
-                                .toList())
-                .obstacle();
+        List<Fact> all = Stream.concat(facts.stream(), StateFacts.ofRequest(database, asked).stream())
+                .toList();
+        return check(database, Optional.of(asked), all).obstacle();
     }
 
     /**

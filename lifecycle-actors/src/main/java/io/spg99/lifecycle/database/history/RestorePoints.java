@@ -113,13 +113,9 @@ final class RestorePoints {
         if (refusal.isPresent()) {
             return reply(replyTo, new HistoryReply.Conflict(refusal.get()));
         }
-        RestorePoint point = new RestorePoint(
-                create.name(),
-                SealPlans.id(UUID.randomUUID()).value(),
-                create.from(),
-                actor.now(),
-                create.expiresAt(),
-                Optional.empty());
+        String id = SealPlans.id(UUID.randomUUID()).value();
+        RestorePoint point =
+                new RestorePoint(create.name(), id, create.from(), actor.now(), create.expiresAt(), Optional.empty());
         return Step.go(
                 "a restore point was requested",
                 state -> {

@@ -73,11 +73,10 @@ final class StateFacts {
     }
 
     static List<Fact> ofReplication(Measures known) {
-        return Fact.ofReplication(
-                        known.slots().orElse(List.of()).stream()
-                                .map(SlotReport.Slot::name)
-                                .toList(),
-                        known.subscriptions().orElse(List.of()))
+        List<String> slots = known.slots().orElse(List.of()).stream()
+                .map(SlotReport.Slot::name)
+                .toList();
+        return Fact.ofReplication(slots, known.subscriptions().orElse(List.of()))
                 .toList();
     }
 }

@@ -19,31 +19,18 @@ import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.Locale;
 
-/** The last step of a {@link Restoration}: it makes a sealed timeline the database's current one. */
-public final class TimelineSwitch {
-
-    private final DatabaseContext actor;
-    private final PoolsChild pools;
-    private final StorageProgress storage;
-    private final TimelineDisposal disposal;
-    private final Creation creation;
-    private final Runnable forgetTimeline;
-
-    /** @param forgetTimeline makes every part of the actor drop what it knows of the former timeline */
-    public TimelineSwitch(
-            DatabaseContext actor,
-            PoolsChild pools,
-            StorageProgress storage,
-            TimelineDisposal disposal,
-            Creation creation,
-            Runnable forgetTimeline) {
-        this.actor = actor;
-        this.pools = pools;
-        this.storage = storage;
-        this.disposal = disposal;
-        this.creation = creation;
-        this.forgetTimeline = forgetTimeline;
-    }
+/**
+ * The last step of a {@link Restoration}: it makes a sealed timeline the database's current one.
+ *
+ * @param forgetTimeline makes every part of the actor drop what it knows of the former timeline
+ */
+public record TimelineSwitch(
+        DatabaseContext actor,
+        PoolsChild pools,
+        StorageProgress storage,
+        TimelineDisposal disposal,
+        Creation creation,
+        Runnable forgetTimeline) {
 
     /** Returns the step that persists the new timeline and then creates it on the Safekeepers. */
     Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {

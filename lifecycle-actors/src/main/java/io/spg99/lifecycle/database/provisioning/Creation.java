@@ -150,13 +150,9 @@ public final class Creation {
         Instant now = actor.now();
         if (outcome instanceof Outcome.Ok<?> ok && ok.value() instanceof Base base) {
             int recovery = actor.services().recovery();
-            TimelineBegun begun = new TimelineBegun(
-                    base.timeline().timeline().value(),
-                    recovery,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Measures.NONE,
-                    now);
+            String id = base.timeline().timeline().value();
+            TimelineBegun begun =
+                    new TimelineBegun(id, recovery, Optional.empty(), Optional.empty(), Measures.NONE, now);
             // An earlier release can read the journal of a platform that has no branch and was never recovered.
             return new Step.Go(
                     "base image ready",

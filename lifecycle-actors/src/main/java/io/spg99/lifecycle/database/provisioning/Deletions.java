@@ -39,34 +39,16 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Decides whether a database may be deleted, and whether it is hidden or purged. A hidden database sleeps until it is
  * undeleted, or until its period is over. {@link Removal} does the purge.
  */
-public final class Deletions {
+public record Deletions(
+        DatabaseContext actor,
+        PoolsChild pools,
+        ClientDemand demand,
+        SlotsChild slots,
+        DatabaseStatus status,
+        Stopping stopping,
+        Removal removal) {
 
     public static final String BEING_DELETED = "the database is being deleted";
-
-    private final DatabaseContext actor;
-    private final PoolsChild pools;
-    private final ClientDemand demand;
-    private final SlotsChild slots;
-    private final DatabaseStatus status;
-    private final Stopping stopping;
-    private final Removal removal;
-
-    public Deletions(
-            DatabaseContext actor,
-            PoolsChild pools,
-            ClientDemand demand,
-            SlotsChild slots,
-            DatabaseStatus status,
-            Stopping stopping,
-            Removal removal) {
-        this.actor = actor;
-        this.pools = pools;
-        this.demand = demand;
-        this.slots = slots;
-        this.status = status;
-        this.stopping = stopping;
-        this.removal = removal;
-    }
 
     /** Deletes a running database only if it has no connections, or if the caller forces it. */
     public Step.Go onDelete(Existing database, Database.Delete request) {

@@ -496,13 +496,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     }
 
     private void log(ReplicaState replica, String what) {
+        int generation = replica.writer().generation();
         getContext()
                 .getLog()
-                .info(
-                        "database={} replica={} of generation={} {}",
-                        databaseId,
-                        replica.id(),
-                        replica.writer().generation(),
-                        what);
+                .info("database={} replica={} of generation={} {}", databaseId, replica.id(), generation, what);
     }
 }

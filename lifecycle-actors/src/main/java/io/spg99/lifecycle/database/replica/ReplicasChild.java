@@ -21,6 +21,7 @@ import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
 
 /**
  * The {@link Replicas} child of a Database actor. It exists only while replicas are wanted. The writer stays awake for
@@ -88,15 +89,9 @@ public final class ReplicasChild {
         DatabaseServices all = actor.services();
         Replicas.Services services = new Replicas.Services(
                 all.replicas().orElseThrow(), all.meter(), all.catalog(), actor.timings(), all.clock());
-        ActorRef<Replicas.Command> ref = spawner.spawn(
-                "replicas",
-                Replicas.create(
-                        actor.id(),
-                        services,
-                        facts,
-                        first,
-                        actor.context().getSelf().narrow()),
-                InternalMessage.ReplicasTerminated::new);
+        ActorRef<ReplicaStatus> self = actor.context().getSelf().narrow();
+        Behavior<Replicas.Command> replicas = Replicas.create(actor.id(), services, facts, first, self);
+        ActorRef<Replicas.Command> ref = spawner.spawn("replicas", replicas, InternalMessage.ReplicasTerminated::new);
         child = Optional.of(new Child(ref, facts));
         demand.onReplicas(first.connections());
         quorum.tell(new QuorumCommand.HasReplicas(true));

@@ -32,62 +32,24 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** Passes each event of a database's writer or candidate to the part of the actor that it concerns. */
-public final class ComputeEventHandler {
-
-    private final DatabaseContext actor;
-    private final Computes computes;
-    private final QuorumChild quorum;
-    private final StatementMonitor statements;
-    private final Handoff handoff;
-    private final Autoscaling autoscaling;
-    private final Boot boot;
-    private final Stopping stopping;
-    private final Failover failover;
-    private final Removal removal;
-    private final ClientDemand demand;
-    private final SleepMaintenance maintenance;
-    private final DatabaseMeter meter;
-    private final SlotsChild slots;
-    private final CatalogProjection projection;
-    private final RoomWait roomWait;
-    private final FullNode fullNode;
-
-    public ComputeEventHandler(
-            DatabaseContext actor,
-            Computes computes,
-            QuorumChild quorum,
-            StatementMonitor statements,
-            Handoff handoff,
-            Autoscaling autoscaling,
-            Boot boot,
-            Stopping stopping,
-            Failover failover,
-            Removal removal,
-            ClientDemand demand,
-            SleepMaintenance maintenance,
-            DatabaseMeter meter,
-            SlotsChild slots,
-            CatalogProjection projection,
-            RoomWait roomWait,
-            FullNode fullNode) {
-        this.actor = actor;
-        this.computes = computes;
-        this.quorum = quorum;
-        this.statements = statements;
-        this.handoff = handoff;
-        this.autoscaling = autoscaling;
-        this.boot = boot;
-        this.stopping = stopping;
-        this.failover = failover;
-        this.removal = removal;
-        this.demand = demand;
-        this.maintenance = maintenance;
-        this.meter = meter;
-        this.slots = slots;
-        this.projection = projection;
-        this.roomWait = roomWait;
-        this.fullNode = fullNode;
-    }
+public record ComputeEventHandler(
+        DatabaseContext actor,
+        Computes computes,
+        QuorumChild quorum,
+        StatementMonitor statements,
+        Handoff handoff,
+        Autoscaling autoscaling,
+        Boot boot,
+        Stopping stopping,
+        Failover failover,
+        Removal removal,
+        ClientDemand demand,
+        SleepMaintenance maintenance,
+        DatabaseMeter meter,
+        SlotsChild slots,
+        CatalogProjection projection,
+        RoomWait roomWait,
+        FullNode fullNode) {
 
     public Step.Go onEvent(Existing database, GenerationEvent event) {
         // Log lines and statement statistics are kept even if their generation is no longer a child.

@@ -27,47 +27,19 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Passes the events of a database's quorum and Pageserver to the parts of the actor that they concern, and recovers
  * from the death of the quorum's actor.
  */
-public final class StorageEventHandler {
-
-    private final DatabaseContext actor;
-    private final Computes computes;
-    private final QuorumChild quorum;
-    private final StorageProgress storage;
-    private final Handoff handoff;
-    private final CatalogProjection projection;
-    private final Boot boot;
-    private final Stopping stopping;
-    private final Failover failover;
-    private final Creation creation;
-    private final Removal removal;
-    private final Archiving archiving;
-
-    public StorageEventHandler(
-            DatabaseContext actor,
-            Computes computes,
-            QuorumChild quorum,
-            StorageProgress storage,
-            Handoff handoff,
-            CatalogProjection projection,
-            Boot boot,
-            Stopping stopping,
-            Failover failover,
-            Creation creation,
-            Removal removal,
-            Archiving archiving) {
-        this.actor = actor;
-        this.computes = computes;
-        this.quorum = quorum;
-        this.storage = storage;
-        this.handoff = handoff;
-        this.projection = projection;
-        this.boot = boot;
-        this.stopping = stopping;
-        this.failover = failover;
-        this.creation = creation;
-        this.removal = removal;
-        this.archiving = archiving;
-    }
+public record StorageEventHandler(
+        DatabaseContext actor,
+        Computes computes,
+        QuorumChild quorum,
+        StorageProgress storage,
+        Handoff handoff,
+        CatalogProjection projection,
+        Boot boot,
+        Stopping stopping,
+        Failover failover,
+        Creation creation,
+        Removal removal,
+        Archiving archiving) {
 
     public Step.Go onQuorum(Existing database, QuorumEvent event) {
         return switch (event) {

@@ -14,29 +14,13 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import java.util.OptionalInt;
 
 /** Answers a node that wants to move a database away, and starts the handoff that the move needs. */
-public final class Moving {
-
-    private final DatabaseContext actor;
-    private final MoveRequest request;
-    private final Computes computes;
-    private final Handoff handoff;
-    private final ClientDemand demand;
-    private final StorageProgress storage;
-
-    public Moving(
-            DatabaseContext actor,
-            MoveRequest request,
-            Computes computes,
-            Handoff handoff,
-            ClientDemand demand,
-            StorageProgress storage) {
-        this.actor = actor;
-        this.request = request;
-        this.computes = computes;
-        this.handoff = handoff;
-        this.demand = demand;
-        this.storage = storage;
-    }
+public record Moving(
+        DatabaseContext actor,
+        MoveRequest request,
+        Computes computes,
+        Handoff handoff,
+        ClientDemand demand,
+        StorageProgress storage) {
 
     public void onMove(Existing database, Move move) {
         if (move.kind() != MoveKind.GENERATION

@@ -24,7 +24,8 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * ok, at_risk  was dropped by the agent          dropped
  * </pre>
  */
-final class SlotWatch {
+record SlotWatch(
+        ActorContext<Command> context, DatabaseSpec spec, DatabaseServices services, Consumer<SlotReport> metrics) {
 
     sealed interface Command {}
 
@@ -35,22 +36,14 @@ final class SlotWatch {
     private static final String OK = "ok";
     private static final String AT_RISK = "at_risk";
 
-    private final ActorContext<Command> context;
-    private final DatabaseSpec spec;
-    private final DatabaseServices services;
-    private final Consumer<SlotReport> metrics;
-
     /** @param known the slots whose state has been published already */
     static Behavior<Command> create(DatabaseSpec spec, DatabaseServices services, List<SlotReport.Slot> known) {
-        return Behaviors.setup(context -> new SlotWatch(context, spec, services).watching(known));
-    }
-
-    private SlotWatch(ActorContext<Command> context, DatabaseSpec spec, DatabaseServices services) {
-        context.setLoggerName(SlotWatch.class);
-        this.context = context;
-        this.spec = spec;
-        this.services = services;
-        this.metrics = services.historyServices().lags().slots().reporter();
+        return Behaviors.setup(context -> {
+            context.setLoggerName(SlotWatch.class);
+            Consumer<SlotReport> metrics =
+                    services.historyServices().lags().slots().reporter();
+            return new SlotWatch(context, spec, services, metrics).watching(known);
+        });
     }
 
     private Behavior<Command> watching(List<SlotReport.Slot> known) {

@@ -82,12 +82,9 @@ public final class CatalogProjection {
         if (after instanceof Existing database) {
             operations.onPersisted(database, events, reason);
         }
-        stateChanges.note(
-                before,
-                after,
-                events,
-                reason,
-                operations.ofTimeline().filter(now -> now.endedAt().isEmpty() || !earlier.equals(Optional.of(now))));
+        Optional<LongOperation> operation =
+                operations.ofTimeline().filter(now -> now.endedAt().isEmpty() || !earlier.equals(Optional.of(now)));
+        stateChanges.note(before, after, events, reason, operation);
         if (isWakeByClient(before, after)) {
             actor.timers().start(Timer.TELL_WAKE, MAX_WAKE_DELAY);
         } else {

@@ -101,14 +101,9 @@ public final class StateChangePublisher {
         for (DatabaseEvent event : events) {
             if (DatabaseState.transition(at, event) instanceof Existing next) {
                 if (next.scaleState() != at.scaleState()) {
-                    note(
-                            at,
-                            next,
-                            "scale_state",
-                            at.scaleState().name(),
-                            next.scaleState().name(),
-                            reason,
-                            Optional.of(StateOperations.handoffId(next)));
+                    String from = at.scaleState().name();
+                    Optional<String> handoff = Optional.of(StateOperations.handoffId(next));
+                    note(at, next, "scale_state", from, next.scaleState().name(), reason, handoff);
                 }
                 at = next;
             }

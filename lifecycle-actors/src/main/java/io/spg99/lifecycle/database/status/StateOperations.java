@@ -14,6 +14,7 @@ import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
@@ -44,13 +45,7 @@ final class StateOperations {
         }
         Stream<LongOperation> points = database.timelines().points().stream()
                 .filter(point -> point.kept().isEmpty())
-                .map(point -> LongOperation.of(
-                                point.timelineId(),
-                                Kind.RESTORE_POINT,
-                                database.spec(),
-                                Optional.of(point.name()),
-                                point.createdAt())
-                        .withProgress(Optional.of("storing the moment")));
+                .map(point -> ofPoint(database.spec(), point));
         return Stream.of(
                         ofTimeline(database, services).stream(),
                         handoff(database, services.clock().instant()).stream(),
@@ -66,12 +61,8 @@ final class StateOperations {
         if (TimelineFacts.needsRecovery(database, services)) {
             String id = Timelines.afterRecovery(spec.timeline(), services.recovery())
                     .value();
-            return Optional.of(LongOperation.of(
-                            id,
-                            Kind.RECOVERY,
-                            spec,
-                            Optional.empty(),
-                            services.clock().instant())
+            Instant now = services.clock().instant();
+            return Optional.of(LongOperation.of(id, Kind.RECOVERY, spec, Optional.empty(), now)
                     .withProgress(Optional.of(SEALING)));
         }
         if (timelines.restoring().isPresent()) {
@@ -90,13 +81,15 @@ final class StateOperations {
                             .withProgress(Optional.of(CREATING)));
         }
         return spec.from()
-                .map(from -> LongOperation.of(
-                                spec.databaseId(),
-                                Kind.BRANCH,
-                                spec,
-                                Optional.of(from.source().databaseName()),
-                                database.createdAt())
-                        .withProgress(Optional.of(database.base().isPresent() ? CREATING : SEALING)));
+                .map(from -> Optional.of(from.source().databaseName()))
+                .map(parent -> LongOperation.of(spec.databaseId(), Kind.BRANCH, spec, parent, database.createdAt()))
+                .map(branch -> branch.withProgress(Optional.of(database.base().isPresent() ? CREATING : SEALING)));
+    }
+
+    private static LongOperation ofPoint(DatabaseSpec spec, RestorePoint point) {
+        return LongOperation.of(
+                        point.timelineId(), Kind.RESTORE_POINT, spec, Optional.of(point.name()), point.createdAt())
+                .withProgress(Optional.of("storing the moment"));
     }
 
     private static LongOperation restore(DatabaseSpec spec, RestoreStarted restore) {

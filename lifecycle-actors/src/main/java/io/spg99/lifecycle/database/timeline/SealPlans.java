@@ -69,13 +69,9 @@ public final class SealPlans {
 
     private static Source all(Existing database) {
         DatabaseSpec spec = database.spec();
+        StoredBase base = StoredBase.of(database.made());
         return new Source(
-                spec.databaseId(),
-                spec.name(),
-                StoredBase.of(database.made()),
-                new Lsn(Long.MAX_VALUE),
-                Optional.empty(),
-                Optional.empty());
+                spec.databaseId(), spec.name(), base, new Lsn(Long.MAX_VALUE), Optional.empty(), Optional.empty());
     }
 
     /** The writer has ended. The archive has all of its WAL, unless its Safekeeper group is lost. */
@@ -114,16 +110,9 @@ public final class SealPlans {
                         database.spec().size().name(),
                         IcuLocale.of(database.spec()),
                         database.spec().tunables().limits().maxStorageBytes().orElse(0L)));
+        TimelineOwner owner = owner(database);
         return new SealRequest(
-                timeline,
-                base.image(),
-                base.timeline(),
-                cut,
-                notBefore,
-                contents,
-                owner(database),
-                Optional.empty(),
-                prepare);
+                timeline, base.image(), base.timeline(), cut, notBefore, contents, owner, Optional.empty(), prepare);
     }
 
     private static SealRequest.Contents ofBranch(Copy from) {

@@ -9,6 +9,7 @@ import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.safekeeper.TimelineBase;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,24 +43,20 @@ public final class Seals {
         if (!(result instanceof SealResult.Made made)) {
             return CompletableFuture.completedStage(result);
         }
-        return actor.services()
-                .catalog()
-                .loginsOf(actor.id())
-                .thenCompose(before -> before.isEmpty()
-                        ? CompletableFuture.completedStage(result)
-                        : actor.services()
-                                .timelines()
-                                .logins(made.sealed().base().timeline())
-                                .thenApply(after -> new SealResult.Made(
-                                        made.sealed(),
-                                        made.broughtBack(),
-                                        after.map(kept -> BroughtBack.missing(
-                                                        before.stream()
-                                                                .map(Seals::roleLogin)
-                                                                .toList(),
-                                                        kept,
-                                                        actor.now()))
-                                                .orElse(List.of()))));
+        return actor.services().catalog().loginsOf(actor.id()).thenCompose(before -> {
+            if (before.isEmpty()) {
+                return CompletableFuture.completedStage(result);
+            }
+            List<RoleLogin> known = before.stream().map(Seals::roleLogin).toList();
+            return logins(actor, made.sealed().base())
+                    .thenApply(after -> after.map(kept -> BroughtBack.missing(known, kept, actor.now())))
+                    .thenApply(missing ->
+                            new SealResult.Made(made.sealed(), made.broughtBack(), missing.orElse(List.of())));
+        });
+    }
+
+    private static CompletionStage<Optional<List<RoleLogin>>> logins(DatabaseContext actor, TimelineBase base) {
+        return actor.services().timelines().logins(base.timeline());
     }
 
     /** Adds the passwords that were set in the database to the request for its reset. Other requests stay the same. */
@@ -81,9 +78,7 @@ public final class Seals {
     }
 
     private static CompletionStage<SealResult> compare(DatabaseContext actor, Sealed sealed, String databaseId) {
-        return actor.services()
-                .timelines()
-                .logins(sealed.base().timeline())
+        return logins(actor, sealed.base())
                 .thenCombine(
                         actor.services().catalog().loginsOf(databaseId),
                         (after, before) -> result(actor, sealed, before, after.orElse(List.of())));
@@ -99,13 +94,10 @@ public final class Seals {
      * not known it removes all, because a role that has to wait does less harm than a password that should not work.
      */
     public static CompletionStage<Done> publishLogins(DatabaseContext actor, Existing database) {
-        return actor.services()
-                .timelines()
-                .logins(database.made().timeline().timeline())
-                .thenCompose(logins -> actor.services()
-                        .catalog()
-                        .replaceLogins(
-                                database.spec().databaseId(),
-                                logins.orElse(List.of()).stream().map(Login::of).toList()));
+        return logins(actor, database.made().timeline())
+                .thenApply(logins ->
+                        logins.orElse(List.of()).stream().map(Login::of).toList())
+                .thenCompose(logins ->
+                        actor.services().catalog().replaceLogins(database.spec().databaseId(), logins));
     }
 }

@@ -15,13 +15,7 @@ import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** Deletes timelines that a database had before a restore. Each request has a quorum actor of its own. */
-public final class TimelineDisposal {
-
-    private final DatabaseContext actor;
-
-    public TimelineDisposal(DatabaseContext actor) {
-        this.actor = actor;
-    }
+public record TimelineDisposal(DatabaseContext actor) {
 
     /** Frees the Safekeepers' disks early. Nobody waits for it, because {@link #delete} repeats it. */
     public void deleteFromSafekeepers(Base former) {

@@ -70,16 +70,14 @@ public final class DatabaseMeter {
             elapsed = LONGEST_SILENCE;
         }
         connected.values().removeIf(gateway -> gateway.said().plus(GONE_AFTER).isBefore(now));
+        int connections =
+                connected.values().stream().mapToInt(Connected::connections).sum();
         Sample sample = Sample.EMPTY
                 .with(Figure.PROFILE, Integer.parseInt(profile.name().substring(1)))
                 .with(Figure.CPU_LIMIT, profile.cpus())
                 .with(Figure.MEMORY_BYTES, load.memory())
                 .with(Figure.MEMORY_LIMIT_BYTES, (long) (profile.memoryMb() - profile.sharedBuffersMb()) << 20)
-                .with(
-                        Figure.CONNECTIONS,
-                        connected.values().stream()
-                                .mapToInt(Connected::connections)
-                                .sum())
+                .with(Figure.CONNECTIONS, connections)
                 .with(Figure.SERVER_CONNECTIONS_LIMIT, profile.serverConnections())
                 .with(Figure.POOL_QUEUE, queue);
         double cpu = before.map(reported -> load.cpu().minus(reported.load().cpu()))

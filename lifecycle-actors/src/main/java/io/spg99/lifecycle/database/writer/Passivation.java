@@ -15,23 +15,11 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
  * Asks cluster sharding to remove a Database actor from memory once its database has been stopped and unused for a
  * while, and has its last snapshot.
  */
-public final class Passivation {
-
-    private final DatabaseContext actor;
-    private final PoolsChild pools;
-    private final StorageProgress storage;
-    private final ActorRef<ClusterSharding.ShardCommand> shard;
-
-    public Passivation(
-            DatabaseContext actor,
-            PoolsChild pools,
-            StorageProgress storage,
-            ActorRef<ClusterSharding.ShardCommand> shard) {
-        this.actor = actor;
-        this.pools = pools;
-        this.storage = storage;
-        this.shard = shard;
-    }
+public record Passivation(
+        DatabaseContext actor,
+        PoolsChild pools,
+        StorageProgress storage,
+        ActorRef<ClusterSharding.ShardCommand> shard) {
 
     /** Starts the waiting time again. */
     public void schedule() {
@@ -47,12 +35,10 @@ public final class Passivation {
         if (database.lifecycle() != Lifecycle.STOPPED && database.lifecycle() != Lifecycle.ERROR) {
             return actor.ignoreStale(inspected);
         }
-        return Step.act(
-                pools.mayBeInUse(inspected.activity())
-                                || database.timelines().restoring().isPresent()
-                                || storage.lacksLastSnapshot(database)
-                        ? this::schedule
-                        : this::passivate);
+        boolean stays = pools.mayBeInUse(inspected.activity())
+                || database.timelines().restoring().isPresent()
+                || storage.lacksLastSnapshot(database);
+        return Step.act(stays ? this::schedule : this::passivate);
     }
 
     /** Sharding answers with {@code Database.Leave}. */

@@ -23,24 +23,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Handles a user's requests to change a database's settings, size or profile. */
-public final class Reconfiguration {
+public record Reconfiguration(
+        DatabaseContext actor, Computes computes, PoolsChild pools, Handoff handoff, DatabaseStatus status) {
 
     private static final String ASKED_FOR = "requested by a user";
-
-    private final DatabaseContext actor;
-    private final Computes computes;
-    private final PoolsChild pools;
-    private final Handoff handoff;
-    private final DatabaseStatus status;
-
-    public Reconfiguration(
-            DatabaseContext actor, Computes computes, PoolsChild pools, Handoff handoff, DatabaseStatus status) {
-        this.actor = actor;
-        this.computes = computes;
-        this.pools = pools;
-        this.handoff = handoff;
-        this.status = status;
-    }
 
     public Step.Go onChange(Existing database, Database.Change change) {
         if (database.lifecycle() == Lifecycle.DELETING) {

@@ -16,17 +16,7 @@ import java.util.List;
  * Renames a database. The new name and the stop of the writer are persisted together, so no writer serves under a name
  * that the journal no longer has.
  */
-public final class Renaming {
-
-    private final DatabaseContext actor;
-    private final Stopping stopping;
-    private final DatabaseStatus status;
-
-    public Renaming(DatabaseContext actor, Stopping stopping, DatabaseStatus status) {
-        this.actor = actor;
-        this.stopping = stopping;
-        this.status = status;
-    }
+public record Renaming(DatabaseContext actor, Stopping stopping, DatabaseStatus status) {
 
     public Step.Go onRename(Existing database, Database.Rename rename) {
         String name = database.spec().name();

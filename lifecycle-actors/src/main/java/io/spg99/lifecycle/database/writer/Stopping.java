@@ -330,10 +330,8 @@ public final class Stopping {
 
     private void startStopDeadline(StopCause cause) {
         DatabaseTimings timings = actor.timings();
-        actor.timers()
-                .start(
-                        Timer.STOP_DEADLINE,
-                        cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline());
+        Duration limit = cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline();
+        actor.timers().start(Timer.STOP_DEADLINE, limit);
     }
 
     // ---- the stop itself ----------------------------------------------------------------------------------------

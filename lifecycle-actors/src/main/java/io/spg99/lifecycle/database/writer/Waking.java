@@ -22,44 +22,20 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * Decides whether and when a database gets a writer: on request, for a waiting client, and after a writer was lost.
  * {@link Boot} then starts that writer.
+ *
+ * @param wakesHeld tells whether a restore or a recovery forbids a writer on the current timeline
  */
-public final class Waking {
-
-    private final DatabaseContext actor;
-    private final RetryingRequests requests;
-    private final Computes computes;
-    private final PoolsChild pools;
-    private final ClientDemand demand;
-    private final Boot boot;
-    private final DatabaseStatus status;
-    private final Stopping stopping;
-    private final Failover failover;
-
-    /** Tells whether a restore or a recovery forbids a writer on the current timeline. */
-    private final Predicate<Existing> wakesHeld;
-
-    public Waking(
-            DatabaseContext actor,
-            RetryingRequests requests,
-            Computes computes,
-            PoolsChild pools,
-            ClientDemand demand,
-            Boot boot,
-            DatabaseStatus status,
-            Stopping stopping,
-            Failover failover,
-            Predicate<Existing> wakesHeld) {
-        this.actor = actor;
-        this.requests = requests;
-        this.computes = computes;
-        this.pools = pools;
-        this.demand = demand;
-        this.boot = boot;
-        this.status = status;
-        this.stopping = stopping;
-        this.failover = failover;
-        this.wakesHeld = wakesHeld;
-    }
+public record Waking(
+        DatabaseContext actor,
+        RetryingRequests requests,
+        Computes computes,
+        PoolsChild pools,
+        ClientDemand demand,
+        Boot boot,
+        DatabaseStatus status,
+        Stopping stopping,
+        Failover failover,
+        Predicate<Existing> wakesHeld) {
 
     /** @param subscribed whether the reason is an enabled subscription */
     public Step.Go onStart(Existing database, boolean subscribed, ActorRef<DatabaseReply> replyTo) {

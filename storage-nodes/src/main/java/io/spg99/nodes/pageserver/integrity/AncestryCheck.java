@@ -6,7 +6,6 @@ import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.Damage.Effect;
 import io.spg99.storage.integrity.Damage.Kind;
 import io.spg99.storage.integrity.StoredTimeline;
-import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
@@ -29,41 +28,31 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Checks what ties a branch or a restored timeline to its source: the origin, and the pins on the shared layers. */
-final class AncestryCheck {
+record AncestryCheck(Pass pass, StoredTimeline timeline, TimelineOwner owner) {
 
-    private final Pass pass;
-    private final StoredTimeline timeline;
-    private final TimelineOwner owner;
-    private final ObjectStore bucket;
-    private final Pins pins;
-
-    AncestryCheck(Pass pass, StoredTimeline timeline, TimelineOwner owner) {
-        this.pass = pass;
-        this.timeline = timeline;
-        this.owner = owner;
-        this.bucket = pass.bucket();
-        this.pins = new Pins(bucket);
+    private Pins pins() {
+        return new Pins(pass.bucket());
     }
 
     void run() throws IOException {
-        List<TimelineId> parents = pins.parentsOf(timeline.id());
+        List<TimelineId> parents = pins().parentsOf(timeline.id());
         String origin = Origin.key(timeline.id());
         Optional<String> problem = pass.check(origin, ObjectFormats.ORIGIN).map(Problem::text);
         if (problem.isEmpty() && parents.isEmpty()) {
-            reportLink(Origin.read(bucket, timeline.id()).orElseThrow().source());
+            reportLink(Origin.read(pass.bucket(), timeline.id()).orElseThrow().source());
         } else if (problem.isPresent()
                 && !parents.isEmpty()
-                && (bucket.exists(origin) || firstManifest().isPresent())) {
+                && (pass.bucket().exists(origin) || firstManifest().isPresent())) {
             pass.report(
                     Damage.of(origin, Kind.ORIGIN, problem.get(), Effect.NONE),
                     tools -> rebuildOrigin(tools, parents.getFirst()));
         }
         Set<TimelineId> visited = new HashSet<>();
         for (TimelineId child = timeline.id(); visited.add(child); ) {
-            for (TimelineId parent : pins.parentsOf(child)) {
+            for (TimelineId parent : pins().parentsOf(child)) {
                 checkPin(child, parent);
             }
-            child = pins.parentsOf(child).stream().findFirst().orElse(child);
+            child = pins().parentsOf(child).stream().findFirst().orElse(child);
         }
     }
 
@@ -77,7 +66,7 @@ final class AncestryCheck {
 
     private Optional<Manifest> firstManifest() throws IOException {
         try {
-            return Optional.of(new SnapshotStore(bucket, timeline.id())
+            return Optional.of(new SnapshotStore(pass.bucket(), timeline.id())
                     .read(SnapshotStore.name(timeline.base().end(), TimelineBase.CREATION)));
         } catch (FileNotFoundException | CorruptSnapshotException e) {
             return Optional.empty();
@@ -100,7 +89,7 @@ final class AncestryCheck {
 
     private void checkPin(TimelineId child, TimelineId parent) throws IOException {
         boolean readable = true;
-        for (String key : bucket.list(Pins.pins(parent) + child)) {
+        for (String key : pass.bucket().list(Pins.pins(parent) + child)) {
             Optional<String> problem = pass.checkIfPresent(key, ObjectFormats.PIN);
             readable &= problem.isEmpty();
             problem.ifPresent(what -> pass.report(Damage.of(key, Kind.PIN, what, Effect.NONE), tools -> {
@@ -110,12 +99,12 @@ final class AncestryCheck {
         }
         // The pin is read first, because a collector narrows it after it has deleted manifests.
         if (readable
-                && !pins.of(child, parent)
+                && !pins().of(child, parent)
                         .objects()
                         .containsAll(sharedIfKnown(child).orElse(Set.of()))) {
             String problem = "it is missing, so nothing keeps the layers that this database shares from being deleted";
             pass.report(Damage.of(Pins.pins(parent) + child, Kind.PIN, problem, Effect.BACKUP), tools -> {
-                pins.restore(child, parent, shared(child));
+                pins().restore(child, parent, shared(child));
                 return "rebuilt from the manifests of the timeline";
             });
         }
@@ -129,10 +118,10 @@ final class AncestryCheck {
 
     /** Returns the objects of ancestors that a timeline and its branches need. */
     private Optional<Set<String>> sharedIfKnown(TimelineId child) throws IOException {
-        SnapshotStore store = new SnapshotStore(bucket, child);
+        SnapshotStore store = new SnapshotStore(pass.bucket(), child);
         SnapshotRetention.Needed needed = new SnapshotRetention(Duration.ZERO, Pass.PARALLEL).needed(store);
         boolean known =
-                needed.isKnown() || (pins.isDeleted(child) && !needed.pinned().damaged());
+                needed.isKnown() || (pins().isDeleted(child) && !needed.pinned().damaged());
         return known ? Optional.of(store.foreign(needed.objects())) : Optional.empty();
     }
 }

@@ -1,6 +1,5 @@
 package io.spg99.nodes.pageserver.integrity;
 
-import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.snapshot.LayerRebuild;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
@@ -21,21 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Gathers what a {@link LayerRebuild} needs, and stores its result. */
-final class LayerRepair {
-
-    private final RepairTools tools;
-    private final StoredLayer layer;
-    private final List<LayerCheck.User> users;
-    private final ObjectStore bucket;
-
-    /** @param users those among the timelines of the database that is being repaired */
-    LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> users) {
-        this.tools = tools;
-        this.layer = layer;
-        this.users = users;
-        this.bucket = tools.bucket();
-    }
+/**
+ * Gathers what a {@link LayerRebuild} needs, and stores its result.
+ *
+ * @param users those among the timelines of the database that is being repaired
+ */
+record LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> users) {
 
     String run() throws IOException {
         LayerRebuild rebuild = new LayerRebuild(layer, tools.cache(), allUsers());
@@ -75,7 +65,7 @@ final class LayerRepair {
             SnapshotReader again = tools.replays()
                     .of(owner.get().timeline(), owner.get().manifest())
                     .reader();
-            rebuild.useReplay(owner.get().read(bucket), again);
+            rebuild.useReplay(owner.get().read(tools.bucket()), again);
             return Optional.empty();
         } catch (InterruptedIOException e) {
             throw e;
@@ -95,7 +85,7 @@ final class LayerRepair {
             if (!visited.add(timeline)) {
                 continue;
             }
-            SnapshotStore store = new SnapshotStore(bucket, timeline);
+            SnapshotStore store = new SnapshotStore(tools.bucket(), timeline);
             SnapshotRetention.Needed needed = new SnapshotRetention(Duration.ZERO, Pass.PARALLEL).needed(store);
             if (!needed.pinned().sealing().isEmpty()) {
                 throw new IOException(

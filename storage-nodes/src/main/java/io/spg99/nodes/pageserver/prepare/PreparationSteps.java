@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The SQL of a preparation. Each step ends with a {@link Cleanup}, so the next one sees nothing that it has removed. */
-final class PreparationSteps {
+record PreparationSteps(PrivateDatabase database, String owner) {
 
     /** A foreign table could otherwise read unmasked rows from the parent or another production server. */
     private static final String REMOVE_FOREIGN_PASSWORDS = """
@@ -30,14 +30,6 @@ final class PreparationSteps {
             RETURNING format('UPDATE pg_publication SET (pubinsert, pubupdate, pubdelete, pubtruncate) = (%L, %L, %L, %L)
                               WHERE oid = %s AND NOT (pubinsert OR pubupdate OR pubdelete OR pubtruncate)',
                              was.pubinsert, was.pubupdate, was.pubdelete, was.pubtruncate, p.oid)""";
-
-    private final PrivateDatabase database;
-    private final String owner;
-
-    PreparationSteps(PrivateDatabase database, String owner) {
-        this.database = database;
-        this.owner = owner;
-    }
 
     void run(Preparation steps) throws IOException, SQLException {
         // Errors and notices can quote rows, and the server's log goes to the node's.

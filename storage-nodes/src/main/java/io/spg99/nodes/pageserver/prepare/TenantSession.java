@@ -47,17 +47,16 @@ final class TenantSession implements AutoCloseable {
         TenantSession session =
                 new TenantSession(SocketChannel.open(UnixDomainSocketAddress.of(socket)), SocketSecret.of(socket));
         try {
-            session.send(out -> ClientMessages.startup(
-                    out,
-                    Map.of(
-                            "user",
-                            role,
-                            "database",
-                            database,
-                            "options",
-                            OPTIONS + options,
-                            "application_name",
-                            "spg99-prepare")));
+            Map<String, String> login = Map.of(
+                    "user",
+                    role,
+                    "database",
+                    database,
+                    "options",
+                    OPTIONS + options,
+                    "application_name",
+                    "spg99-prepare");
+            session.send(out -> ClientMessages.startup(out, login));
             Optional<StatementError> error = session.awaitReady();
             if (error.isPresent()) {
                 throw error.get().refusal("the login for the preparation has failed", "");

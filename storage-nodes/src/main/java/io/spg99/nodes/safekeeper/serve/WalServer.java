@@ -113,12 +113,9 @@ public final class WalServer implements Closeable {
                     @Override
                     protected void initChannel(Channel channel) {
                         StartupDeadline deadline = admit(channel, connections);
+                        WalSession session = new WalSession(timelines, admitsCompute);
                         channel.pipeline()
-                                .addLast(
-                                        new FrontendDecoder(),
-                                        new SecretCheck(secret),
-                                        deadline.end(),
-                                        new WalSession(timelines, admitsCompute));
+                                .addLast(new FrontendDecoder(), new SecretCheck(secret), deadline.end(), session);
                     }
                 });
         try {

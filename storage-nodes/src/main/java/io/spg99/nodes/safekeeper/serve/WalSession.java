@@ -155,11 +155,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
         if (found.isPresent()) {
             begin(context, found.get(), parameters);
         } else if (System.nanoTime() - deadline < 0 && context.channel().isActive()) {
-            context.executor()
-                    .schedule(
-                            () -> find(context, user, parameters, deadline),
-                            LOOK_AGAIN.toMillis(),
-                            TimeUnit.MILLISECONDS);
+            Runnable again = () -> find(context, user, parameters, deadline);
+            context.executor().schedule(again, LOOK_AGAIN.toMillis(), TimeUnit.MILLISECONDS);
         } else {
             fatal(context, "3D000", "timeline \"" + user + "\" is not served here; the user name is the timeline id");
         }
@@ -320,14 +317,11 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     }
 
     private void onTick() {
-        ChannelHandlerContext context = channel;
-        ServedStream current = stream;
-        ServedTimeline served = timeline;
-        if (context == null || current == null || served == null) {
+        if (channel == null || stream == null || timeline == null) {
             return;
         }
-        if (quiet && !done && context.channel().isWritable()) {
-            context.writeAndFlush(WalServerMessages.keepalive(context.alloc(), served.limit(peer)));
+        if (quiet && !done && channel.channel().isWritable()) {
+            channel.writeAndFlush(WalServerMessages.keepalive(channel.alloc(), timeline.limit(peer)));
         }
         quiet = true;
         pump();
@@ -392,10 +386,8 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
     }
 
     private void onFeedback(ChannelHandlerContext context, FrontendMessage.Feedback feedback) {
-        ServedTimeline served = timeline;
-        ServedStream current = stream;
-        if (feedback.replyRequested() && served != null && current != null && !done) {
-            context.writeAndFlush(WalServerMessages.keepalive(context.alloc(), served.limit(peer)));
+        if (feedback.replyRequested() && timeline != null && stream != null && !done) {
+            context.writeAndFlush(WalServerMessages.keepalive(context.alloc(), timeline.limit(peer)));
         }
     }
 
@@ -432,13 +424,11 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
 
     private void endStream() {
         stream = null;
-        ServedTimeline served = timeline;
-        if (served != null) {
-            served.unlisten(wake);
+        if (timeline != null) {
+            timeline.unlisten(wake);
         }
-        ScheduledFuture<?> ticks = keepalives;
-        if (ticks != null) {
-            ticks.cancel(false);
+        if (keepalives != null) {
+            keepalives.cancel(false);
             keepalives = null;
         }
     }

@@ -31,13 +31,9 @@ final class FormerStore {
     static Behavior<?> create(StoreReport report) {
         return Behaviors.<Message>setup(context -> Behaviors.withTimers(timers -> {
             ServiceKey<StoreReport> key = StoreReport.listeners(report.group());
-            context.getSystem()
-                    .receptionist()
-                    .tell(Receptionist.subscribe(
-                            key,
-                            context.messageAdapter(
-                                    Receptionist.Listing.class,
-                                    listing -> new Listed(listing.getServiceInstances(key)))));
+            ActorRef<Receptionist.Listing> listings = context.messageAdapter(
+                    Receptionist.Listing.class, listing -> new Listed(listing.getServiceInstances(key)));
+            context.getSystem().receptionist().tell(Receptionist.subscribe(key, listings));
             timers.startTimerWithFixedDelay(Tick.REPEAT, REPEAT);
             return telling(report, Set.of());
         }));

@@ -24,6 +24,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
@@ -100,6 +101,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     private static final int MOST_SCANS_LEFT_OUT = 256;
 
     private final World world;
+    private final Scheduler scheduler;
     private final TimerScheduler<Message> timers;
     private final Deque<TimelineId> next = new ArrayDeque<>();
 
@@ -119,6 +121,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
         super(context);
         context.setLoggerName(Refill.class);
         this.world = world;
+        this.scheduler = context.getSystem().scheduler();
         this.timers = timers;
         timers.startSingleTimer(Tick.SCAN, Duration.ofMillis(200));
     }
@@ -165,11 +168,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private CompletionStage<Set<TimelineId>> timelines(
             ActorRef<StoreMessage> other, String after, Set<TimelineId> before) {
-        return AskPattern.<StoreMessage, StoreMessage.Listed>ask(
-                        other,
-                        replyTo -> new StoreMessage.Ask(after, replyTo),
-                        ANSWER_LIMIT,
-                        getContext().getSystem().scheduler())
+        return this.<StoreMessage.Listed>ask(other, replyTo -> new StoreMessage.Ask(after, replyTo))
                 .thenCompose(page -> {
                     before.addAll(page.timelines());
                     return page.more()
@@ -221,20 +220,18 @@ final class Refill extends AbstractBehavior<Refill.Message> {
         began = System.nanoTime();
         List<CompletableFuture<StoreMessage.Described>> answers = new ArrayList<>();
         for (ActorRef<StoreMessage> other : world.others().get().values()) {
-            answers.add(AskPattern.<StoreMessage, StoreMessage.Described>ask(
-                            other,
-                            replyTo -> new StoreMessage.Describe(timeline, replyTo),
-                            ANSWER_LIMIT,
-                            getContext().getSystem().scheduler())
-                    .toCompletableFuture());
+            answers.add(ask(other, replyTo -> new StoreMessage.Describe(timeline, replyTo)));
         }
-        getContext()
-                .pipeToSelf(
-                        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-                                .thenApply(all -> answers.stream()
-                                        .map(CompletableFuture::resultNow)
-                                        .toList()),
-                        (by, failure) -> new Described(timeline, by));
+        CompletionStage<List<StoreMessage.Described>> all = CompletableFuture.allOf(
+                        answers.toArray(CompletableFuture[]::new))
+                .thenApply(done ->
+                        answers.stream().map(CompletableFuture::resultNow).toList());
+        getContext().pipeToSelf(all, (by, failure) -> new Described(timeline, by));
+    }
+
+    private <R> CompletableFuture<R> ask(ActorRef<StoreMessage> other, Function<ActorRef<R>, StoreMessage> question) {
+        return AskPattern.<StoreMessage, R>ask(other, question::apply, ANSWER_LIMIT, scheduler)
+                .toCompletableFuture();
     }
 
     private void onDescribed(Described described) {
@@ -252,14 +249,12 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 by.stream().mapToInt(StoreMessage.Described::promised).max().orElseThrow() + 1;
         ActorRef<QuorumCommand> quorum = getContext()
                 .spawnAnonymous(world.quorum().apply(by.getFirst().base().orElseThrow()));
-        getContext()
-                .pipeToSelf(
-                        AskPattern.<QuorumCommand, QuorumReply>ask(
-                                quorum,
-                                replyTo -> new QuorumCommand.Refill(generation, replyTo),
-                                FILL_LIMIT.plus(ANSWER_LIMIT),
-                                getContext().getSystem().scheduler()),
-                        (reply, failure) -> new Filled(timeline, quorum, reply));
+        CompletionStage<QuorumReply> filled = AskPattern.ask(
+                quorum,
+                replyTo -> new QuorumCommand.Refill(generation, replyTo),
+                FILL_LIMIT.plus(ANSWER_LIMIT),
+                scheduler);
+        getContext().pipeToSelf(filled, (reply, failure) -> new Filled(timeline, quorum, reply));
     }
 
     private void onFilled(Filled filled) {

@@ -36,6 +36,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.slf4j.Logger;
 
 /**
  * Manages the membership of one Safekeeper: agrees with the other two on whether this data directory ("store") holds
@@ -107,6 +108,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
 
     private final MemberIdClaim claim;
     private final Home home;
+    private final ActorRef<Receptionist.Command> receptionist;
     private final TimerScheduler<StoreMessage> timers;
     private final ReceptionistSafekeepers safekeepers;
 
@@ -166,7 +168,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         this.storesKey = ServiceKey.create(
                 StoreMessage.class, "spg99-safekeeper-" + claim.group().qualify("stores"));
         claim.locate(claim.store(), nodeOf(context.getSelf()));
-        ActorRef<Receptionist.Command> receptionist = context.getSystem().receptionist();
+        this.receptionist = context.getSystem().receptionist();
         receptionist.tell(Receptionist.register(storesKey, context.getSelf()));
         receptionist.tell(Receptionist.subscribe(
                 storesKey, context.messageAdapter(Receptionist.Listing.class, StoresListed::new)));
@@ -189,6 +191,10 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         return newReceiveBuilder()
                 .onMessage(StoreMessage.class, this::onMessage)
                 .build();
+    }
+
+    private Logger log() {
+        return getContext().getLog();
     }
 
     private Behavior<StoreMessage> onMessage(StoreMessage message) {
@@ -284,9 +290,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 greet();
             }
         } catch (IOException e) {
-            getContext()
-                    .getLog()
-                    .error("safekeeper={} cannot save the Safekeeper membership: {}", claim.seat(), e.getMessage());
+            log().error("safekeeper={} cannot save the Safekeeper membership: {}", claim.seat(), e.getMessage());
         }
     }
 
@@ -324,7 +328,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         standing = next;
         switch (next) {
             case Standing.Seated seated -> {
-                getContext().getLog().info("safekeeper={} is a member as {}", claim.seat(), seated.name());
+                log().info("safekeeper={} is a member as {}", claim.seat(), seated.name());
                 if (!listed) {
                     listed = true;
                     catchingUp = Optional.of(new CatchingUp(System.nanoTime()));
@@ -332,47 +336,35 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                     refill();
                 }
             }
-            case Standing.Waiting waiting ->
-                getContext().getLog().info("safekeeper={} waits: {}", claim.seat(), waiting.why());
+            case Standing.Waiting waiting -> log().info("safekeeper={} waits: {}", claim.seat(), waiting.why());
             case Standing.Replaced replaced -> {
-                getContext()
-                        .getLog()
-                        .warn(
+                log().warn(
                                 "safekeeper={} was replaced by {}: it no longer votes or serves WAL."
                                         + " Delete its directory, or empty it to use it again",
                                 claim.seat(),
                                 replaced.by());
-                getContext()
-                        .getSystem()
-                        .systemActorOf(
-                                FormerStore.create(words()),
-                                "replaced-" + claim.group().qualify(claim.seat().value()),
-                                Props.empty());
+                String name = "replaced-" + claim.group().qualify(claim.seat().value());
+                getContext().getSystem().systemActorOf(FormerStore.create(words()), name, Props.empty());
             }
         }
         report();
     }
 
     private void register() {
-        getContext()
-                .getSystem()
-                .receptionist()
-                .tell(Receptionist.register(
-                        ReceptionistSafekeepers.key(claim.group(), claim.seat()), home.safekeeper()));
+        receptionist.tell(
+                Receptionist.register(ReceptionistSafekeepers.key(claim.group(), claim.seat()), home.safekeeper()));
     }
 
     private void refill() {
         if (!listed || !open) {
             return;
         }
-        getContext()
-                .spawn(
-                        Refill.create(new Refill.World(
-                                () -> others,
-                                this::votes,
-                                base -> WalQuorum.create(base, safekeepers, settings()),
-                                getContext().getSelf())),
-                        "refill");
+        Refill.World world = new Refill.World(
+                () -> others,
+                this::votes,
+                base -> WalQuorum.create(base, safekeepers, settings()),
+                getContext().getSelf());
+        getContext().spawn(Refill.create(world), "refill");
     }
 
     private static WalQuorumSettings settings() {
@@ -387,11 +379,9 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         long now = System.nanoTime();
         int writers = count(ServedTimeline::isAbreast);
         if (since.isDone(writers, now)) {
-            getContext().getLog().info("safekeeper={} has caught up: writers={}", claim.seat(), writers);
+            log().info("safekeeper={} has caught up: writers={}", claim.seat(), writers);
         } else if (since.isOverdue(now)) {
-            getContext()
-                    .getLog()
-                    .warn(
+            log().warn(
                             "safekeeper={} did not catch up with the others in time,"
                                     + " and reports ready anyway: writers={} limit={}",
                             claim.seat(),
@@ -442,11 +432,8 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     private void onDescribe(StoreMessage.Describe describe) {
         Optional<TimelineLog.AtRest> sleeping = home.sleepers().describe(describe.timeline());
         if (sleeping.isPresent()) {
-            describe.replyTo()
-                    .tell(new StoreMessage.Described(
-                            sleeping.map(TimelineLog.AtRest::base),
-                            sleeping.get().promised(),
-                            true));
+            TimelineLog.AtRest atRest = sleeping.get();
+            describe.replyTo().tell(new StoreMessage.Described(Optional.of(atRest.base()), atRest.promised(), true));
             return;
         }
         Optional<ServedTimeline> serving = Optional.ofNullable(home.served().get(describe.timeline()))
@@ -464,14 +451,10 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
         if (made.lacking() == 0 && !claim.isWhole()) {
             try {
                 claim.setWhole();
-                getContext()
-                        .getLog()
-                        .info("safekeeper={} has copied all timelines: timelines={}", claim.seat(), made.known());
+                log().info("safekeeper={} has copied all timelines: timelines={}", claim.seat(), made.known());
                 greet();
             } catch (IOException e) {
-                getContext()
-                        .getLog()
-                        .warn(
+                log().warn(
                                 "safekeeper={} cannot record that it has copied all timelines: {}",
                                 claim.seat(),
                                 e.getMessage());
@@ -488,6 +471,7 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
     }
 
     private StoreReport words() {
+        int timelines = home.served().size() + home.sleepers().count();
         return new StoreReport(
                 claim.store(),
                 claim.name(),
@@ -500,9 +484,6 @@ public final class StoreSeat extends AbstractBehavior<StoreMessage> {
                 progress.map(Refill.Progress::lacking).orElse(-1),
                 claim.isWhole(),
                 claim.group(),
-                Optional.of(new StoreReport.Room(
-                        claim.freeBytes(),
-                        home.served().size() + home.sleepers().count(),
-                        claim.isDiskFull())));
+                Optional.of(new StoreReport.Room(claim.freeBytes(), timelines, claim.isDiskFull())));
     }
 }

@@ -72,6 +72,19 @@ final class Api {
         boolean good() {
             return status / 100 == 2;
         }
+
+        /** Returns the body, or null in JSON's sense if a proxy or another server has sent something else. */
+        Json json() {
+            try {
+                return Json.parse(text);
+            } catch (Failure e) {
+                return Json.NULL;
+            }
+        }
+
+        boolean isError(String name) {
+            return json().get("error").text().equals(name);
+        }
     }
 
     Server server() {
@@ -325,9 +338,9 @@ final class Api {
                                                         : ""));
             case HttpURLConnection.HTTP_FORBIDDEN -> forbidden(message);
             case HttpURLConnection.HTTP_NOT_FOUND ->
-                Failure.failed(knows(path) ? Refusals.notFound(path, message) : tooOld());
+                Failure.failed(knows(path) ? Refusals.notFound(path, answer, message) : tooOld());
             default -> {
-                if (answer.text().contains("\"OperationDisabled\"")) {
+                if (answer.isError("OperationDisabled")) {
                     yield Failure.notAllowed(message);
                 }
                 yield answer.status() >= HttpURLConnection.HTTP_INTERNAL_ERROR
@@ -349,16 +362,11 @@ final class Api {
 
     /** Returns the server's error message, or a hint that the server is not SPG99. */
     private String message(Answer answer) {
-        try {
-            String message = Json.parse(answer.text()).get("message").text();
-            if (!message.isEmpty()) {
-                return message;
-            }
-        } catch (Failure e) {
-            // Reported below.
-        }
-        return "%s answered %d, but not with an SPG99 response: is it the right address?"
-                .formatted(server.url(), answer.status());
+        String message = answer.json().get("message").text();
+        return message.isEmpty()
+                ? "%s answered %d, but not with an SPG99 response: is it the right address?"
+                        .formatted(server.url(), answer.status())
+                : message;
     }
 
     /** Whether the API's description has the path: if not, 404 does not mean that an object is missing. */

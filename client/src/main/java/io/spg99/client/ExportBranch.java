@@ -87,7 +87,7 @@ final class ExportBranch implements AutoCloseable {
         }
         mayExist = answer.status() >= HttpURLConnection.HTTP_INTERNAL_ERROR;
         Failure refused = call.api().failure(name.listPath(), answer);
-        throw answer.text().contains("\"LimitExceeded\"")
+        throw answer.isError("LimitExceeded")
                 ? refused.with("an export needs room for one temporary branch; 'spg99 pg_dump %s' needs none"
                         .formatted(parent))
                 : refused;

@@ -161,8 +161,11 @@ final class FollowCommands {
     /** A command that has failed has cleaned the source, or has said what remains. A killed one still looks running. */
     private static Optional<String> remains(Json database) {
         Json mark = database.get(ImportApi.FIELD);
-        return mark.get("source").text().endsWith(LiveSource.SUFFIX)
-                        && !mark.get("status").text().equals(Target.FAILED)
+        // Released servers do not send "follow".
+        boolean follows = mark.has("follow")
+                ? mark.get("follow").isTrue()
+                : mark.get("source").text().endsWith(LiveSource.SUFFIX);
+        return follows && !mark.get("status").text().equals(Target.FAILED)
                 ? Optional.of(SourceObjects.of(database.get("id").text()).howToRemove(sourceOf(mark)))
                 : Optional.empty();
     }

@@ -65,13 +65,13 @@ final class ImportApi implements Platform {
         }
         Api.Answer answer = call.api().send("POST", name.listPath(), body.line());
         // An older platform has no locales. The import then warns of the other sort order.
-        if (fromSource && answer.text().contains("unknown field \\\"" + field)) {
+        if (fromSource && Refusals.isUnknownField(answer, field)) {
             return create(source, Optional.empty());
         }
         if (answer.good()) {
             return Json.parse(answer.text()).get("id").text();
         }
-        throw answer.text().contains("unknown field \\\"" + FIELD)
+        throw Refusals.isUnknownField(answer, FIELD)
                 ? Failure.failed(call.api().tooOld())
                 : call.api().failure(name.listPath(), answer);
     }

@@ -26,7 +26,32 @@ final class Refusals {
             "permissions", List.of("--can"),
             "search", List.of("--grep"));
 
+    /** How released servers begin the message of a 404. They do not send {@code details.missing}. */
+    private static final Map<String, String> MISSING_BY_MESSAGE = Map.of(
+            "there is no such tenant", "tenant",
+            "there is no such database", "database",
+            "there is no such API key", "api_key",
+            "this query is not running", "query",
+            "the branch cannot be created", "failed_branch");
+
     private Refusals() {}
+
+    /** Returns what a 404 did not find, or the empty text if the answer does not say it. */
+    static String missing(Api.Answer answer) {
+        Json error = answer.json();
+        return error.get("details").has("missing")
+                ? error.at("details.missing").text()
+                : MISSING_BY_MESSAGE.getOrDefault(
+                        error.get("message").text().replaceFirst("(?s)( in this tenant)?:.*", ""), "");
+    }
+
+    /** Released servers do not send {@code details.unknown}, so their message decides. */
+    static boolean isUnknownField(Api.Answer answer, String field) {
+        Json error = answer.json();
+        return error.at("details.unknown").isTrue()
+                ? error.at("details.field").text().equals(field)
+                : error.get("message").text().startsWith("unknown field \"" + field);
+    }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */
     static String reworded(Command command, String message) {
@@ -60,22 +85,23 @@ final class Refusals {
     }
 
     /** Returns the message of a 404, with the name that was asked for in {@code path}. */
-    static String notFound(String path, String message) {
+    static String notFound(String path, Api.Answer answer, String message) {
         List<String> parts = Pattern.compile("/")
                 .splitAsStream(path.replaceAll("\\?.*", ""))
                 .map(part -> URLDecoder.decode(part, StandardCharsets.UTF_8))
                 .toList();
-        if (message.startsWith("there is no such tenant") && parts.size() > 3) {
+        String missing = missing(answer);
+        if (missing.equals("tenant") && parts.size() > 3) {
             return "there is no tenant '%s': 'spg99 tenant list' lists the tenants".formatted(parts.get(3));
         }
-        if (message.startsWith("there is no such database") && parts.size() > 5) {
+        if (missing.equals("database") && parts.size() > 5) {
             return "there is no database '%s/%s': 'spg99 db list %s' lists the tenant's databases, and with --deleted the deleted ones"
                     .formatted(parts.get(3), parts.get(5), parts.get(3));
         }
-        if (message.startsWith("there is no such API key") && parts.size() > 3) {
+        if (missing.equals("api_key") && parts.size() > 3) {
             return "there is no API key with the ID '%s': 'spg99 key list' lists the IDs".formatted(parts.get(3));
         }
-        if (message.startsWith("this query is not running") && parts.size() > 7) {
+        if (missing.equals("query") && parts.size() > 7) {
             return "query '%s' is not running: 'spg99 queries %s/%s --running' lists the running ones"
                     .formatted(parts.get(7), parts.get(3), parts.get(5));
         }

@@ -107,7 +107,7 @@ final class ServerCommands {
     /** The server also sends its health with status 503, when it is not ready. */
     private static Json health(Call call) {
         Api.Answer answer = call.api().send("GET", "/v2/health", "");
-        if (!answer.text().contains("\"roles\"")) {
+        if (!answer.json().has("roles")) {
             throw call.api().failure("/v2/health", answer);
         }
         return Json.parse(answer.text());

@@ -79,12 +79,11 @@ final class Watch {
 
     /** The server still knows the reason if it has deleted a branch because its creation failed. */
     private static Failure deleted(Call call, DatabaseName name, Json database) {
-        String answer = call.api()
-                .send("GET", name.listPath() + "/" + database.get("id").text(), "")
-                .text();
+        Api.Answer answer = call.api()
+                .send("GET", name.listPath() + "/" + database.get("id").text(), "");
         return Failure.failed(
-                answer.contains("the branch cannot be created")
-                        ? Json.parse(answer).get("message").text()
+                Refusals.missing(answer).equals("failed_branch")
+                        ? answer.json().get("message").text()
                         : name + " was deleted during the wait");
     }
 

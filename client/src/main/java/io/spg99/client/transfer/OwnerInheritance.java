@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.settings.OwnerRights;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -18,8 +19,6 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
     private static final String ADMINISTERED = """
             SELECT rolname FROM pg_roles
             WHERE rolname !~ '^pg_' AND pg_has_role(oid, 'MEMBER WITH ADMIN OPTION')""";
-
-    private static final String NOT_INHERITED = ADMINISTERED + " AND NOT pg_has_role(oid, 'USAGE') ORDER BY 1";
 
     public OwnerInheritance {
         withheld = Set.copyOf(withheld);
@@ -46,17 +45,9 @@ public record OwnerInheritance(Set<String> withheld, Set<String> predefined) {
         }
     }
 
-    /** Lets the owner inherit from all roles. Each new role can be the administrator of further ones. */
+    /** Lets the owner inherit from all roles. */
     public static void takeAll(Connection connection) throws SQLException {
-        List<String> previous = List.of();
-        List<String> roles = Sql.strings(connection, NOT_INHERITED);
-        while (!roles.isEmpty() && !roles.equals(previous)) {
-            for (String role : roles) {
-                Sql.execute(connection, grant(role, true));
-            }
-            previous = roles;
-            roles = Sql.strings(connection, NOT_INHERITED);
-        }
+        OwnerRights.takeAll(connection, false);
     }
 
     private static String grant(String role, boolean inherit) {

@@ -35,12 +35,12 @@ public final class ImportRows {
     /** A running import reports every few seconds. */
     private static final Duration SILENCE = Duration.ofSeconds(30);
 
-    /** A database whose subscription a command of {@code spg99} has created. Its source ends with this text. */
+    /** A database whose subscription a command of {@code spg99} has created. */
     private static final String FOLLOWERS = """
             SELECT d.*, (SELECT error FROM catalog.unfinished_import WHERE database_id = d.id) FROM (%s) d
             WHERE d.state <> 'deleting' AND d.id IN (
-                SELECT database_id FROM catalog.unfinished_import WHERE status = 'following' AND source LIKE '%% (--follow)')
-            ORDER BY d.id""".formatted(DatabaseRows.SELECT);
+                SELECT database_id FROM catalog.unfinished_import WHERE status = 'following' AND source LIKE '%%%s')
+            ORDER BY d.id""".formatted(DatabaseRows.SELECT, UnfinishedImport.FOLLOW_SUFFIX);
 
     /** @param error why no change arrives */
     public record Follower(DatabaseRow database, Optional<String> error) {}

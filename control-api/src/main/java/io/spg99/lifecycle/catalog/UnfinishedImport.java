@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import java.time.Instant;
@@ -20,4 +21,13 @@ public record UnfinishedImport(
     public static final String FOLLOWING = "following";
     public static final String FAILED = "failed";
     public static final String INTERRUPTED = "interrupted";
+
+    /** Released clients and stored marks have only this end of the source to say that an import follows. */
+    static final String FOLLOW_SUFFIX = " (--follow)";
+
+    /** Whether the import was begun with {@code --follow}, and so may have changed its source. */
+    @JsonProperty(value = "follow", access = JsonProperty.Access.READ_ONLY)
+    public boolean follows() {
+        return source.endsWith(FOLLOW_SUFFIX);
+    }
 }

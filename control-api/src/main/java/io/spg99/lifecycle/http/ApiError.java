@@ -55,6 +55,10 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of("field", field));
     }
 
+    static ApiError unknownField(String field, String message) {
+        return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of("field", field, "unknown", true));
+    }
+
     static ApiError unauthorized() {
         return new ApiError(
                 StatusCodes.UNAUTHORIZED,

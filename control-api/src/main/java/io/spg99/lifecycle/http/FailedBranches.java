@@ -25,7 +25,7 @@ final class FailedBranches {
                                     request.path("database"),
                                     !request.key().isBranchKey()))
                     .thenCompose(reason ->
-                            CompletableFuture.failedStage(reason.map(text -> Refused.of(Refused.Kind.NOT_FOUND, text))
+                            CompletableFuture.failedStage(reason.map(text -> Refused.missing("failed_branch", text))
                                     .orElse(error)));
         });
     }

@@ -50,7 +50,7 @@ final class JsonBody {
     private static JsonBody withOnly(ObjectNode object, List<String> known) {
         object.fieldNames().forEachRemaining(field -> {
             if (!known.contains(field)) {
-                throw ApiError.badField(
+                throw ApiError.unknownField(
                         field,
                         "unknown field \"" + shorten(field) + "\": valid fields are " + String.join(", ", known));
             }

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.lifecycle.operation.Refused;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -212,7 +213,8 @@ final class KeyRoutes {
         return catalog.apiKeys()
                 .get(wanted)
                 .thenApply(found -> found.filter(key -> sees(reader, key))
-                        .orElseThrow(() -> ApiError.notFound("there is no such API key: GET /v2/keys lists the keys")));
+                        .orElseThrow(() ->
+                                Refused.missing("api_key", "there is no such API key: GET /v2/keys lists the keys")));
     }
 
     private static boolean sees(ApiKey reader, ApiKey other) {

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.StatementRows;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.StatementsSeen;
+import io.spg99.lifecycle.operation.Refused;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +100,8 @@ final class QueryRoutes {
                 .thenCompose(database -> databases.look(database.id(), Optional.of(id)))
                 .thenApply(seen -> {
                     if (!seen.cancelled()) {
-                        throw ApiError.notFound("this query is not running: GET …/queries lists the running ones");
+                        throw Refused.missing(
+                                "query", "this query is not running: GET …/queries lists the running ones");
                     }
                     return Responses.json(StatusCodes.ACCEPTED, Map.of("id", id));
                 });

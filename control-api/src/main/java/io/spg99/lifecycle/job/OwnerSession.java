@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.job;
 
 import io.spg99.lifecycle.catalog.Queries;
+import io.spg99.settings.OwnerRights;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -14,21 +15,6 @@ import org.postgresql.util.ServerErrorMessage;
 
 /** A job's connection to one database. */
 public final class OwnerSession implements AutoCloseable {
-
-    /** Each new role can be the administrator of further ones. A table's owner can have revoked its own rights. */
-    private static final String TAKE_ALL_RIGHTS = """
-            DO $$
-            DECLARE other name; done name[] := '{}';
-            BEGIN
-              LOOP
-                SELECT rolname INTO other FROM pg_roles
-                WHERE (rolname !~ '^pg_' OR rolname = 'pg_read_all_data') AND rolname <> ALL (done)
-                  AND pg_has_role(oid, 'MEMBER WITH ADMIN OPTION') AND NOT pg_has_role(oid, 'USAGE');
-                EXIT WHEN NOT FOUND;
-                EXECUTE format('GRANT %I TO CURRENT_USER WITH INHERIT TRUE', other);
-                done := done || other;
-              END LOOP;
-            END $$""";
 
     public interface Row<T> {
         T read(ResultSet row) throws SQLException;
@@ -60,7 +46,7 @@ public final class OwnerSession implements AutoCloseable {
 
     /** Lets the owner read every table. This changes role memberships, so it is only for a temporary branch. */
     public void takeAllRights() throws SQLException {
-        execute(TAKE_ALL_RIGHTS);
+        OwnerRights.takeAll(connection, true);
     }
 
     public void execute(String sql) throws SQLException {

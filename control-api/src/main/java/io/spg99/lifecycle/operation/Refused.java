@@ -48,6 +48,8 @@ public final class Refused extends RuntimeException {
         }
     }
 
+    private static final String MISSING = "missing";
+
     private static final Logger LOG = LoggerFactory.getLogger(Refused.class);
 
     private final Kind kind;
@@ -125,8 +127,13 @@ public final class Refused extends RuntimeException {
         return of(Kind.NOT_FOUND, message);
     }
 
+    /** @param what tells a client which part of its request names nothing */
+    public static Refused missing(String what, String message) {
+        return new Refused(Kind.NOT_FOUND, message, Map.of(MISSING, what), Words.NONE);
+    }
+
     public static Refused noTenant() {
-        return notFound("there is no such tenant: GET /v2/tenants lists the tenants");
+        return missing("tenant", "there is no such tenant: GET /v2/tenants lists the tenants");
     }
 
     public static Refused noDatabase() {
@@ -137,7 +144,7 @@ public final class Refused extends RuntimeException {
         return new Refused(
                 Kind.NOT_FOUND,
                 "there is no such database in this tenant: GET …/dbs lists its databases",
-                Map.of(),
+                Map.of(MISSING, "database"),
                 Words.of(name));
     }
 

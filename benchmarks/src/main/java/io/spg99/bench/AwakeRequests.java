@@ -60,21 +60,11 @@ final class AwakeRequests {
     private Awake wake(String name, int rate) throws IOException {
         Fleet.created(api.post(
                 "/v2/tenants/" + TENANT + "/dbs", "{\"name\":\"%s\",\"idle_timeout\":\"never\"}".formatted(name)));
-        PgBench bench = new PgBench(
-                name,
-                Map.of(
-                        "PGHOST",
-                        cluster.address(1),
-                        "PGPORT",
-                        "6432",
-                        "PGUSER",
-                        tenant.path("pg_user").asText(),
-                        "PGPASSWORD",
-                        tenant.path("pg_password").asText(),
-                        "PGDATABASE",
-                        name,
-                        "PGSSLMODE",
-                        "require"));
+        String user = tenant.path("pg_user").asText();
+        Map<String, String> login = PgBench.login(
+                cluster.address(1), "6432", user, tenant.path("pg_password").asText(), name);
+        login.put("PGSSLMODE", "require");
+        PgBench bench = new PgBench(name, login);
         if (rate > 0) {
             bench.fill(1);
         } else {

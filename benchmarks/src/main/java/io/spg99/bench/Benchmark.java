@@ -2,11 +2,13 @@ package io.spg99.bench;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** A benchmark in a directory of its own, which is gone afterwards. It needs a JVM of its own; see {@link Workspace}. */
+@Command(mixinStandardHelpOptions = true)
 abstract class Benchmark implements Runnable {
 
     @Spec

@@ -23,8 +23,7 @@ import picocli.CommandLine.Option;
 /** Branches and restores over a directory and over a {@link FarBucket}, beside copies of a stock server. */
 @Command(
         name = "branch",
-        description = "Branches and restores, beside pg_basebackup and a start. Needs pg_basebackup 17 and minio.",
-        mixinStandardHelpOptions = true)
+        description = "Branches and restores, beside pg_basebackup and a start. Needs pg_basebackup 17 and minio.")
 final class BranchBench extends Benchmark {
 
     private enum Row {
@@ -44,17 +43,11 @@ final class BranchBench extends Benchmark {
         }
     }
 
-    @Option(
-            names = "--size",
-            defaultValue = "150MB",
-            description = "Size of the large database, such as 5GB (default: ${DEFAULT-VALUE}).")
-    private String size;
+    @Option(names = "--size", description = "Size of the large database, such as 5GB (default: ${DEFAULT-VALUE}).")
+    private String size = "150MB";
 
-    @Option(
-            names = "--small-size",
-            defaultValue = "10MB",
-            description = "Size of the small database (default: ${DEFAULT-VALUE}).")
-    private String smallSize;
+    @Option(names = "--small-size", description = "Size of the small database (default: ${DEFAULT-VALUE}).")
+    private String smallSize = "10MB";
 
     @Option(
             names = "--rows",
@@ -70,50 +63,37 @@ final class BranchBench extends Benchmark {
             description = "Object storage: directory, bucket (default: both). Only the bucket needs minio.")
     private Set<Store> stores = EnumSet.allOf(Store.class);
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Interleaved rounds of each row (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds of each row (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
-    @Option(names = "--clients", defaultValue = "16", description = "Clients of the load (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients of the load (default: ${DEFAULT-VALUE}).")
+    private int clients = 16;
 
     @Option(
             names = "--think-time",
-            defaultValue = "0",
             description = "Milliseconds that a client waits after each commit (default: ${DEFAULT-VALUE}).")
-    private int thinkMillis;
+    private int thinkMillis = 0;
 
     @Option(
             names = "--seconds",
-            defaultValue = "1",
             description = "Length of the load before each branch or restore (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 1;
 
-    @Option(
-            names = "--branches",
-            defaultValue = "100",
-            description = "Branches of the row storage (default: ${DEFAULT-VALUE}).")
-    private int branches;
+    @Option(names = "--branches", description = "Branches of the row storage (default: ${DEFAULT-VALUE}).")
+    private int branches = 100;
 
-    @Option(
-            names = "--together",
-            defaultValue = "20",
-            description = "Branches of the row twenty (default: ${DEFAULT-VALUE}).")
-    private int together;
+    @Option(names = "--together", description = "Branches of the row twenty (default: ${DEFAULT-VALUE}).")
+    private int together = 20;
 
     @Option(
             names = "--delay",
-            defaultValue = "25",
             description = "Milliseconds that each request to the bucket waits (default: ${DEFAULT-VALUE}).")
-    private int delayMillis;
+    private int delayMillis = 25;
 
     @Option(
             names = "--warm-up",
-            defaultValue = "3",
             description = "Branches on each platform before the first round (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 3;
 
     /** The newest first, because a platform must end before its bucket. */
     private final Deque<AutoCloseable> started = new ArrayDeque<>();
@@ -133,14 +113,9 @@ final class BranchBench extends Benchmark {
 
     @Override
     void checkOptions() {
+        boolean noWork = rounds < 1 || clients < 1 || seconds < 1 || branches < 1 || together < 1;
         refuseIf(
-                rounds < 1
-                        || clients < 1
-                        || seconds < 1
-                        || branches < 1
-                        || together < 1
-                        || delayMillis < 0
-                        || thinkMillis < 0,
+                noWork || delayMillis < 0 || thinkMillis < 0,
                 "--rounds, --clients, --seconds, --branches and --together must be at least 1, and --delay and --think-time at least 0.");
         refuseIf(
                 rows.contains(Row.STORAGE) && !stores.contains(Store.DIRECTORY),

@@ -19,38 +19,33 @@ import picocli.CommandLine.Option;
 @Command(
         name = "catalog",
         footer = "spg99 bench catalog --seconds 30",
-        description = "A platform with many sleeping databases beside one with few: memory, processor time, answers.",
-        mixinStandardHelpOptions = true)
+        description = "A platform with many sleeping databases beside one with few: memory, processor time, answers.")
 final class CatalogBench extends Benchmark {
 
     private static final String LIST = "/v2/dbs?limit=50&sort=tenant";
 
-    @Option(names = "--databases", defaultValue = "10000", description = "Of the one (default: ${DEFAULT-VALUE}).")
-    private int databases;
+    @Option(names = "--databases", description = "Of the one (default: ${DEFAULT-VALUE}).")
+    private int databases = 10000;
 
-    @Option(names = "--few", defaultValue = "100", description = "Of the other (default: ${DEFAULT-VALUE}).")
-    private int few;
+    @Option(names = "--few", description = "Of the other (default: ${DEFAULT-VALUE}).")
+    private int few = 100;
 
-    @Option(names = "--awake", defaultValue = "99", description = "Awake in each (default: ${DEFAULT-VALUE}).")
-    private int awake;
+    @Option(names = "--awake", description = "Awake in each (default: ${DEFAULT-VALUE}).")
+    private int awake = 99;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "60",
-            description = "For which both idle and are measured (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    @Option(names = "--seconds", description = "For which both idle and are measured (default: ${DEFAULT-VALUE}).")
+    private int seconds = 60;
 
-    @Option(names = "--rounds", defaultValue = "30", description = "Wakes and lists (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Wakes and lists (default: ${DEFAULT-VALUE}).")
+    private int rounds = 30;
 
-    @Option(names = "--starts", defaultValue = "5", description = "Starts of each (default: ${DEFAULT-VALUE}).")
-    private int starts;
+    @Option(names = "--starts", description = "Starts of each (default: ${DEFAULT-VALUE}).")
+    private int starts = 5;
 
     @Option(
             names = "--warm-up-starts",
-            defaultValue = "1",
             description = "Starts before those, which do not count (default: ${DEFAULT-VALUE}).")
-    private int warmUpStarts;
+    private int warmUpStarts = 1;
 
     /** One platform. */
     private final class Platform implements AutoCloseable {

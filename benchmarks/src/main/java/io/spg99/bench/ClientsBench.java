@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "clients",
         footer = "spg99 bench clients --clients 1000 --collectors serial,g1",
-        description = "Memory of the Gateway with many TLS clients, and the pauses of each garbage collector.",
-        mixinStandardHelpOptions = true)
+        description = "Memory of the Gateway with many TLS clients, and the pauses of each garbage collector.")
 final class ClientsBench extends Benchmark {
 
     enum Collector {
@@ -51,8 +50,8 @@ final class ClientsBench extends Benchmark {
 
     private static final int LIMIT_SECONDS = 60;
 
-    @Option(names = "--clients", defaultValue = "10000", description = "Clients (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients (default: ${DEFAULT-VALUE}).")
+    private int clients = 10000;
 
     @Option(
             names = "--collectors",
@@ -61,14 +60,13 @@ final class ClientsBench extends Benchmark {
             description = "Any of serial, parallel, g1 and z (default: ${DEFAULT-VALUE}).")
     private List<Collector> collectors = List.of();
 
-    @Option(names = "--heap", defaultValue = "1g", description = "The Gateway's -Xmx (default: ${DEFAULT-VALUE}).")
-    private String heap = "";
+    @Option(names = "--heap", description = "The Gateway's -Xmx (default: ${DEFAULT-VALUE}).")
+    private String heap = "1g";
 
     @Option(
             names = "--seconds",
-            defaultValue = "20",
             description = "How long the clients run statements in turn (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 20;
 
     /** Each row has one figure for each collector. */
     private final Map<String, List<Double>> rows = new LinkedHashMap<>();

@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "cold-start",
         footer = "spg99 bench cold-start --rounds 50",
-        description = "Time from connect on a stopped database to the first row, beside a local start of PostgreSQL.",
-        mixinStandardHelpOptions = true)
+        description = "Time from connect on a stopped database to the first row, beside a local start of PostgreSQL.")
 final class ColdStartBench extends Benchmark {
 
     private static final String QUERY = "SELECT count(*) FROM small";
@@ -55,23 +54,21 @@ final class ColdStartBench extends Benchmark {
                             + " minutes to fill, and 8 GB of disk.")
     private List<Integer> sizes;
 
-    @Option(names = "--rounds", defaultValue = "20", description = "Measured rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Measured rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 20;
 
     @Option(
             names = "--warm-up",
-            defaultValue = "60",
             description = "Rounds before that, not counted (default: ${DEFAULT-VALUE}):"
                     + " in its first wakes a platform's JVM still" + " compiles, and so does the driver's.")
-    private int warmUp;
+    private int warmUp = 60;
 
     @Option(
             names = "--pause",
-            defaultValue = "1000",
             description = "Milliseconds between the snapshot of the last stop and a measured"
                     + " wake (default: ${DEFAULT-VALUE}): a" + " database sleeps for a while before it is woken,"
                     + " and the disk gets done with what was written.")
-    private int pauseMillis;
+    private int pauseMillis = 1000;
 
     @Option(names = "--unconfined", description = "Also measure a second platform whose servers are not confined.")
     private boolean unconfined;

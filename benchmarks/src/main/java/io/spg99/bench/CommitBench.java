@@ -32,8 +32,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "commit",
         footer = "spg99 bench commit --rounds 3 --seconds 4",
-        description = "Throughput and latency of pgbench TPC-B, beside stock PostgreSQL alone and with three standbys.",
-        mixinStandardHelpOptions = true)
+        description = "Throughput and latency of pgbench TPC-B, beside stock PostgreSQL alone and with three standbys.")
 final class CommitBench extends Benchmark {
 
     private static final String SAME_DURABILITY = "stock, 3 standbys, ANY 2";
@@ -49,14 +48,14 @@ final class CommitBench extends Benchmark {
 
     private static final Duration STREAMING_LIMIT = Duration.ofSeconds(60);
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 5;
 
-    @Option(names = "--seconds", defaultValue = "6", description = PgBench.SECONDS_HELP)
-    private int seconds;
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 6;
 
-    @Option(names = "--scale", defaultValue = "20", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale = 20;
 
     @Option(
             names = "--clients",
@@ -67,16 +66,14 @@ final class CommitBench extends Benchmark {
 
     @Option(
             names = "--protocol",
-            defaultValue = "prepared",
             description = "pgbench's protocol: simple, extended or prepared (default: ${DEFAULT-VALUE}).")
-    private String protocol;
+    private String protocol = "prepared";
 
     @Option(
             names = "--warm-up",
-            defaultValue = "30",
             description = "Seconds of a first run through the Gateway,"
                     + " in which the JVM compiles (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 30;
 
     @Override
     void measure(Path directory) throws Exception {
@@ -198,15 +195,8 @@ final class CommitBench extends Benchmark {
     }
 
     static Map<String, String> local(LocalPostgres server) {
-        return Map.of(
-                "PGHOST",
-                server.socketDirectory().toString(),
-                "PGPORT",
-                String.valueOf(server.port()),
-                "PGUSER",
-                "local",
-                "PGDATABASE",
-                "postgres");
+        String socket = server.socketDirectory().toString();
+        return Map.of("PGHOST", socket, "PGPORT", "" + server.port(), "PGUSER", "local", "PGDATABASE", "postgres");
     }
 
     private static Map<String, String> encrypted(LocalPostgres server) {

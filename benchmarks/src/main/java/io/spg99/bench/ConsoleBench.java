@@ -1,5 +1,6 @@
 package io.spg99.bench;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
@@ -25,8 +26,7 @@ import picocli.CommandLine.Option;
         name = "console",
         footer = "spg99 bench console --databases 1000",
         description =
-                "The Console with many databases: the list's answers, what open pages cost, when a browser shows it.",
-        mixinStandardHelpOptions = true)
+                "The Console with many databases: the list's answers, what open pages cost, when a browser shows it.")
 final class ConsoleBench extends Benchmark {
 
     /** As the page asks: what it shows at once. */
@@ -52,26 +52,22 @@ final class ConsoleBench extends Benchmark {
             rows.observe(document, { childList: true, subtree: true });
             """;
 
-    @Option(names = "--databases", defaultValue = "10000", description = "Databases (default: ${DEFAULT-VALUE}).")
-    private int databases;
+    @Option(names = "--databases", description = "Databases (default: ${DEFAULT-VALUE}).")
+    private int databases = 10000;
 
-    @Option(names = "--pages", defaultValue = "50", description = "Open pages (default: ${DEFAULT-VALUE}).")
-    private int pages;
+    @Option(names = "--pages", description = "Open pages (default: ${DEFAULT-VALUE}).")
+    private int pages = 50;
 
     @Option(
             names = "--seconds",
-            defaultValue = "60",
             description = "For which the platform idles, without pages and with them (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 60;
 
-    @Option(names = "--rounds", defaultValue = "50", description = "Answers of each kind (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Answers of each kind (default: ${DEFAULT-VALUE}).")
+    private int rounds = 50;
 
-    @Option(
-            names = "--paints",
-            defaultValue = "10",
-            description = "Times that the browser loads the list (default: ${DEFAULT-VALUE}).")
-    private int paints;
+    @Option(names = "--paints", description = "Times that the browser loads the list (default: ${DEFAULT-VALUE}).")
+    private int paints = 10;
 
     @Override
     void measure(Path directory) throws Exception {
@@ -150,12 +146,8 @@ final class ConsoleBench extends Benchmark {
         Samples first = new Samples();
         Samples list = new Samples();
         try (Browser browser = Browser.start()) {
-            browser.open(dev.get("api_url")
-                    + dev.api()
-                            .post("/v2/keys/current/login-link", "")
-                            .body()
-                            .path("path")
-                            .asText());
+            JsonNode link = dev.api().post("/v2/keys/current/login-link", "").body();
+            browser.open(dev.get("api_url") + link.path("path").asText());
             browser.see(".list td", "db_00000");
             browser.command("Network.enable", Map.of());
             browser.command("Network.setCacheDisabled", Map.of("cacheDisabled", true));

@@ -26,8 +26,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "crash",
         footer = "spg99 bench crash --rounds 5",
-        description = "Time from the crash of a busy writer to the first new commit through the Gateway.",
-        mixinStandardHelpOptions = true)
+        description = "Time from the crash of a busy writer to the first new commit through the Gateway.")
 final class CrashBench extends Benchmark {
 
     private static final Duration HEAL_LIMIT = Duration.ofMinutes(5);
@@ -50,14 +49,11 @@ final class CrashBench extends Benchmark {
                     "Processes to kill, each for all rounds: postmaster, backend, walsender (default: ${DEFAULT-VALUE}).")
     private List<Victim> victims = List.of();
 
-    @Option(names = "--rounds", defaultValue = "7", description = "Crashes (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Crashes (default: ${DEFAULT-VALUE}).")
+    private int rounds = 7;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "20",
-            description = "Load of pgbench before each crash (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    @Option(names = "--seconds", description = "Load of pgbench before each crash (default: ${DEFAULT-VALUE}).")
+    private int seconds = 20;
 
     @Mixin
     private final PgBenchLoad load = new PgBenchLoad(50);

@@ -29,16 +29,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "failover",
         footer = "spg99 bench failover --rounds 3",
-        description = "Time from the loss of a writer's machine to the next commit, by kind of loss. Needs root.",
-        mixinStandardHelpOptions = true)
+        description = "Time from the loss of a writer's machine to the next commit, by kind of loss. Needs root.")
 final class FailoverBench extends Benchmark {
 
     private static final String TENANT = "bench";
     private static final String DATABASE = "app";
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Rounds of all faults (default: ${DEFAULT-VALUE}).")
+    private int rounds = 5;
 
     @Option(
             names = "--faults",

@@ -27,8 +27,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "gateway",
         footer = "spg99 bench gateway --rounds 1",
-        description = "Throughput, latency and CPU time of the Gateway, beside PgBouncer and a direct connection.",
-        mixinStandardHelpOptions = true)
+        description = "Throughput, latency and CPU time of the Gateway, beside PgBouncer and a direct connection.")
 final class GatewayBench extends Benchmark {
 
     static final String DATABASE = "postgres";
@@ -64,14 +63,14 @@ final class GatewayBench extends Benchmark {
     /** @param pid of the pooler */
     private record Peer(String name, int port, OptionalLong pid, boolean prepares) {}
 
-    @Option(names = "--rounds", defaultValue = "2", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 2;
 
-    @Option(names = "--seconds", defaultValue = "4", description = PgBench.SECONDS_HELP)
-    private int seconds;
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 4;
 
-    @Option(names = "--scale", defaultValue = "10", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale = 10;
 
     @Option(
             names = "--clients",
@@ -96,10 +95,9 @@ final class GatewayBench extends Benchmark {
 
     @Option(
             names = "--warm-up",
-            defaultValue = "10",
             description = "Seconds of the first run of each mode through the Gateway, which does not count"
                     + " (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 10;
 
     @Override
     void measure(Path directory) throws IOException {
@@ -246,21 +244,10 @@ final class GatewayBench extends Benchmark {
 
     /** For programs of PostgreSQL that connect there. */
     static Map<String, String> environment(int port, boolean encrypted) {
-        return Map.of(
-                "PGHOST",
-                "127.0.0.1",
-                "PGPORT",
-                String.valueOf(port),
-                "PGUSER",
-                USER,
-                "PGPASSWORD",
-                PASSWORD,
-                "PGDATABASE",
-                DATABASE,
-                "PGGSSENCMODE",
-                "disable",
-                "PGSSLMODE",
-                encrypted ? "require" : "disable");
+        Map<String, String> login = PgBench.login("127.0.0.1", String.valueOf(port), USER, PASSWORD, DATABASE);
+        login.put("PGGSSENCMODE", "disable");
+        login.put("PGSSLMODE", encrypted ? "require" : "disable");
+        return login;
     }
 
     private static Measured run(Peer peer, Mode mode, boolean encrypted, int count, int seconds) throws IOException {

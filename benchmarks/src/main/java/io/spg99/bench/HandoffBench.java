@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "handoff",
         footer = "spg99 bench handoff --handoffs 8 --seconds 5",
-        description = "The pause that clients see when the profile changes, beside that of a stop and a start.",
-        mixinStandardHelpOptions = true)
+        description = "The pause that clients see when the profile changes, beside that of a stop and a start.")
 final class HandoffBench extends Benchmark {
 
     private static final Duration SCALE_LIMIT = Duration.ofMinutes(2);
@@ -38,33 +37,31 @@ final class HandoffBench extends Benchmark {
     /** What a handoff takes at most as a rule, in seconds. */
     private static final int EACH = 4;
 
-    @Option(names = "--handoffs", defaultValue = "20", description = "Handoffs (default: ${DEFAULT-VALUE}).")
-    private int handoffs;
+    @Option(names = "--handoffs", description = "Handoffs (default: ${DEFAULT-VALUE}).")
+    private int handoffs = 20;
 
-    @Option(names = "--restarts", defaultValue = "5", description = "Stops and starts (default: ${DEFAULT-VALUE}).")
-    private int restarts;
+    @Option(names = "--restarts", description = "Stops and starts (default: ${DEFAULT-VALUE}).")
+    private int restarts = 5;
 
-    @Option(names = "--rest", defaultValue = "5", description = "Seconds before each stop (default: ${DEFAULT-VALUE}).")
-    private int restSeconds;
+    @Option(names = "--rest", description = "Seconds before each stop (default: ${DEFAULT-VALUE}).")
+    private int restSeconds = 5;
 
     @Option(
             names = "--seconds",
-            defaultValue = "12",
             description =
                     "Time between two handoffs, of which 10 s after each are compared (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 12;
 
-    @Option(names = "--scale", defaultValue = "20", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale = 20;
 
-    @Option(names = "--clients", defaultValue = "32", description = "Clients (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients (default: ${DEFAULT-VALUE}).")
+    private int clients = 32;
 
     @Option(
             names = "--rate",
-            defaultValue = "0",
             description = "Transactions a second of all clients, or 0 for no limit (default: ${DEFAULT-VALUE}).")
-    private int rate;
+    private int rate = 0;
 
     @Option(
             names = "--profiles",

@@ -26,8 +26,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "idle",
         footer = {"spg99 bench idle --databases 20", "spg99 bench idle --rows nodes,requests --baseline ../older/lib"},
-        description = "Processor time of idle databases and idle nodes, and their requests to the bucket.",
-        mixinStandardHelpOptions = true)
+        description = "Processor time of idle databases and idle nodes, and their requests to the bucket.")
 final class IdleBench extends Benchmark {
 
     /** Those that decide how much memory a server takes, and how many processes. */
@@ -60,24 +59,19 @@ final class IdleBench extends Benchmark {
 
     @Option(
             names = "--rate",
-            defaultValue = "100",
             description = "Transactions a second of the busy database in requests (default: ${DEFAULT-VALUE}).")
-    private int rate;
+    private int rate = 100;
 
-    @Option(names = "--databases", defaultValue = "100", description = "Databases (default: ${DEFAULT-VALUE}).")
-    private int databases;
+    @Option(names = "--databases", description = "Databases (default: ${DEFAULT-VALUE}).")
+    private int databases = 100;
 
     @Option(
             names = "--settle",
-            defaultValue = "30",
             description = "Seconds from the last start until the measurement begins (default: ${DEFAULT-VALUE}).")
-    private int settleSeconds;
+    private int settleSeconds = 30;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "120",
-            description = "Seconds for which each row is measured (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    @Option(names = "--seconds", description = "Seconds for which each row is measured (default: ${DEFAULT-VALUE}).")
+    private int seconds = 120;
 
     @Override
     void checkOptions() {

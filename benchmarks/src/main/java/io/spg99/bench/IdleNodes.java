@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Measures a cluster without databases, beside one of another build at the same time. */
-final class IdleNodes {
+record IdleNodes(FarBucket bucket, int settleSeconds, int seconds) {
 
     /** The objects of this build's cluster are below this prefix. */
     static final String PREFIX = "this-build";
@@ -23,16 +23,6 @@ final class IdleNodes {
 
     /** @param prefix of its objects in the bucket */
     private record Side(String name, String prefix, LoopbackCluster cluster) {}
-
-    private final FarBucket bucket;
-    private final int settleSeconds;
-    private final int seconds;
-
-    IdleNodes(FarBucket bucket, int settleSeconds, int seconds) {
-        this.bucket = bucket;
-        this.settleSeconds = settleSeconds;
-        this.seconds = seconds;
-    }
 
     /** Returns the class path of all jars in a directory; it is empty if there are none. */
     static String classPath(Path jars) throws IOException {

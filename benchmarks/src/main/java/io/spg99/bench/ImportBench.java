@@ -25,8 +25,7 @@ import picocli.CommandLine.Option;
 /** {@code spg99 db import} beside pg_dump and pg_restore into a stock server, and the pause of a cutover. */
 @Command(
         name = "import",
-        description = "An import beside pg_dump and pg_restore, and a cutover under load. Needs pg_dump 17.",
-        mixinStandardHelpOptions = true)
+        description = "An import beside pg_dump and pg_restore, and a cutover under load. Needs pg_dump 17.")
 final class ImportBench extends Benchmark {
 
     private static final String DATABASE = "imported";
@@ -38,11 +37,8 @@ final class ImportBench extends Benchmark {
         CUTOVER
     }
 
-    @Option(
-            names = "--size",
-            defaultValue = "150MB",
-            description = "Size of the source, such as 5GB (default: ${DEFAULT-VALUE}).")
-    private String size;
+    @Option(names = "--size", description = "Size of the source, such as 5GB (default: ${DEFAULT-VALUE}).")
+    private String size = "150MB";
 
     @Option(
             names = "--rows",
@@ -52,23 +48,18 @@ final class ImportBench extends Benchmark {
                     "What to measure: copy (from a DSN), plain (from a plain dump), cutover (default: copy,cutover).")
     private Set<Row> rows = EnumSet.of(Row.COPY, Row.CUTOVER);
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Interleaved rounds of each row (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds of each row (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
     @Option(
             names = "--rate",
-            defaultValue = "200",
             description = "Transactions per second at the source of a cutover (default: ${DEFAULT-VALUE}).")
-    private int rate;
+    private int rate = 200;
 
     @Option(
             names = "--seconds",
-            defaultValue = "5",
             description = "How long the load continues while the cutover waits (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 5;
 
     /** What all rows work with. */
     private record Setup(Path directory, ImportCommands commands, ImportSource source, DevProcess dev) {

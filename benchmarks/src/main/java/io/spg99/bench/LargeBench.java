@@ -27,8 +27,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "large",
-        description = "Time and heap of a wake with a generated, fragmented snapshot of 1 TB, beside those for 10 MB.",
-        mixinStandardHelpOptions = true)
+        description = "Time and heap of a wake with a generated, fragmented snapshot of 1 TB, beside those for 10 MB.")
 final class LargeBench extends Benchmark {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -38,23 +37,14 @@ final class LargeBench extends Benchmark {
 
     private static final Pattern HEAP = Pattern.compile("Total\\s+\\d+\\s+(\\d+)");
 
-    @Option(
-            names = "--gigabytes",
-            defaultValue = "1024",
-            description = "Size of the generated relation (default: ${DEFAULT-VALUE}).")
-    private int gigabytes;
+    @Option(names = "--gigabytes", description = "Size of the generated relation (default: ${DEFAULT-VALUE}).")
+    private int gigabytes = 1024;
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "11",
-            description = "Wakes of each database (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Wakes of each database (default: ${DEFAULT-VALUE}).")
+    private int rounds = 11;
 
-    @Option(
-            names = "--warm-up",
-            defaultValue = "4",
-            description = "Wakes before those, which do not count (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    @Option(names = "--warm-up", description = "Wakes before those, which do not count (default: ${DEFAULT-VALUE}).")
+    private int warmUp = 4;
 
     @Override
     void measure(Path directory) throws Exception {

@@ -9,17 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Many stock PostgreSQL servers, each over a directory of its own that has existed for a while: what {@link Fleet} is compared with. */
-final class LocalFleet implements AutoCloseable {
-
-    private final Path directory;
-    private final List<LocalPostgres> servers;
-    private final int atOnce;
-
-    private LocalFleet(Path directory, List<LocalPostgres> servers, int atOnce) {
-        this.directory = directory;
-        this.servers = servers;
-        this.atOnce = atOnce;
-    }
+record LocalFleet(Path directory, List<LocalPostgres> servers, int atOnce) implements AutoCloseable {
 
     /**
      * @param settings of PostgreSQL, beside its own

@@ -46,6 +46,12 @@ final class PgBench {
      */
     record Result(double tps, Samples latencies, List<Long> ends) {}
 
+    /** Returns libpq's environment variables for a login. The caller may add more. */
+    static Map<String, String> login(String host, String port, String user, String password, String database) {
+        return new HashMap<>(
+                Map.of("PGHOST", host, "PGPORT", port, "PGUSER", user, "PGPASSWORD", password, "PGDATABASE", database));
+    }
+
     String name() {
         return name;
     }

@@ -10,8 +10,8 @@ final class PgBenchLoad {
     @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
     private int scale;
 
-    @Option(names = "--clients", defaultValue = "16", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
+    private int clients = 16;
 
     PgBenchLoad(int defaultScale) {
         this.scale = defaultScale;

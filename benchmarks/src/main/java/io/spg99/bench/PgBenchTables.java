@@ -11,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
+import org.postgresql.copy.CopyManager;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
@@ -60,12 +61,8 @@ final class PgBenchTables {
                     + scale * 10 + ") g");
             // COPY can freeze rows only in a table that its own transaction has emptied.
             statement.execute("TRUNCATE pgbench_accounts");
-            copyAccounts(
-                    connection
-                            .unwrap(PGConnection.class)
-                            .getCopyAPI()
-                            .copyIn("COPY pgbench_accounts FROM STDIN (FREEZE)"),
-                    accounts);
+            CopyManager copies = connection.unwrap(PGConnection.class).getCopyAPI();
+            copyAccounts(copies.copyIn("COPY pgbench_accounts FROM STDIN (FREEZE)"), accounts);
             connection.commit();
         }
         pgbench.initialize("vp");

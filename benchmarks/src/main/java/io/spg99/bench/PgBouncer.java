@@ -19,24 +19,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The machine's PgBouncer before a local PostgreSQL, in transaction mode. */
-final class PgBouncer implements AutoCloseable {
+/**
+ * The machine's PgBouncer before a local PostgreSQL, in transaction mode.
+ *
+ * @param prepares whether prepared statements of the protocol work in transaction mode
+ */
+record PgBouncer(Process process, int port, boolean prepares) implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
     private static final Pattern VERSION = Pattern.compile("PgBouncer (\\d+)\\.(\\d+)");
 
     /** The first that follows prepared statements in transaction mode. */
     private static final int PREPARES_SINCE = 21;
-
-    private final Process process;
-    private final int port;
-    private final boolean prepares;
-
-    private PgBouncer(Process process, int port, boolean prepares) {
-        this.process = process;
-        this.port = port;
-        this.prepares = prepares;
-    }
 
     /** Where it is installed; empty if it is not. */
     static Optional<Path> program() {
@@ -124,17 +118,8 @@ final class PgBouncer implements AutoCloseable {
         }
     }
 
-    int port() {
-        return port;
-    }
-
     long pid() {
         return process.pid();
-    }
-
-    /** Whether prepared statements of the protocol work in transaction mode. */
-    boolean prepares() {
-        return prepares;
     }
 
     @Override

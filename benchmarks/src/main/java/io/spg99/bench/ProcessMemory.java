@@ -10,28 +10,24 @@ final class ProcessMemory {
 
     /** Those that have ended meanwhile hold none. */
     static double megabytes(Collection<Long> pids) throws IOException {
-        long kilobytes = 0;
-        for (long pid : pids) {
-            kilobytes += kilobytes(pid, "smaps_rollup", "Pss:");
-        }
-        return kilobytes / 1024.0;
+        return megabytes(pids, "smaps_rollup", "Pss:");
     }
 
     /** Counts shared pages in full, and costs far less than {@link #megabytes}. */
     static double residentMegabytes(Collection<Long> pids) throws IOException {
-        long kilobytes = 0;
-        for (long pid : pids) {
-            kilobytes += kilobytes(pid, "status", "VmRSS:");
-        }
-        return kilobytes / 1024.0;
+        return megabytes(pids, "status", "VmRSS:");
     }
 
-    private static long kilobytes(long pid, String file, String field) throws IOException {
-        return ProcessFiles.read(pid, file)
-                .orElse("")
-                .lines()
-                .filter(line -> line.startsWith(field))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-                .sum();
+    private static double megabytes(Collection<Long> pids, String file, String field) throws IOException {
+        long kilobytes = 0;
+        for (long pid : pids) {
+            kilobytes += ProcessFiles.read(pid, file)
+                    .orElse("")
+                    .lines()
+                    .filter(line -> line.startsWith(field))
+                    .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
+                    .sum();
+        }
+        return kilobytes / 1024.0;
     }
 }

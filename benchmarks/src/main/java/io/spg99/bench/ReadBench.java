@@ -36,8 +36,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "read",
         footer = "spg99 bench read --rounds 3",
-        description = "Cold scans and point reads through the cache, and select-only beside stock PostgreSQL.",
-        mixinStandardHelpOptions = true)
+        description = "Cold scans and point reads through the cache, and select-only beside stock PostgreSQL.")
 final class ReadBench extends Benchmark {
 
     private static final int POINT_READS = 300;
@@ -47,17 +46,17 @@ final class ReadBench extends Benchmark {
 
     private static final Duration HYDRATION_LIMIT = Duration.ofMinutes(10);
 
-    @Option(names = "--scale", defaultValue = "70", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale = 70;
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 5;
 
-    @Option(names = "--seconds", defaultValue = "5", description = PgBench.SECONDS_HELP)
-    private int seconds;
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 5;
 
-    @Option(names = "--clients", defaultValue = "8", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
+    private int clients = 8;
 
     @Override
     void measure(Path directory) throws Exception {

@@ -20,8 +20,7 @@ import picocli.CommandLine.Option;
 /** Read replicas beside stock streaming replication, and change streams beside stock decoding. */
 @Command(
         name = "readers",
-        description = "The lag and the start of a replica, and the rate of logical decoding, beside stock PostgreSQL.",
-        mixinStandardHelpOptions = true)
+        description = "The lag and the start of a replica, and the rate of logical decoding, beside stock PostgreSQL.")
 final class ReadersBench extends Benchmark {
 
     private static final int CLIENTS = 4;
@@ -35,11 +34,8 @@ final class ReadersBench extends Benchmark {
         DECODE
     }
 
-    @Option(
-            names = "--size",
-            defaultValue = "60MB",
-            description = "Size of the database, such as 5GB (default: ${DEFAULT-VALUE}).")
-    private String size;
+    @Option(names = "--size", description = "Size of the database, such as 5GB (default: ${DEFAULT-VALUE}).")
+    private String size = "60MB";
 
     @Option(
             names = "--rows",
@@ -50,27 +46,17 @@ final class ReadersBench extends Benchmark {
 
     @Option(
             names = "--rounds",
-            defaultValue = "3",
             description = "Interleaved rounds of each row, after one to warm up (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    private int rounds = 3;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "8",
-            description = "How long pgbench runs in a round of lag (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    @Option(names = "--seconds", description = "How long pgbench runs in a round of lag (default: ${DEFAULT-VALUE}).")
+    private int seconds = 8;
 
-    @Option(
-            names = "--wakes",
-            defaultValue = "5",
-            description = "Wakes of each kind in a round of wake (default: ${DEFAULT-VALUE}).")
-    private int wakes;
+    @Option(names = "--wakes", description = "Wakes of each kind in a round of wake (default: ${DEFAULT-VALUE}).")
+    private int wakes = 5;
 
-    @Option(
-            names = "--inserts",
-            defaultValue = "500000",
-            description = "Rows in the backlog of decode (default: ${DEFAULT-VALUE}).")
-    private int inserts;
+    @Option(names = "--inserts", description = "Rows in the backlog of decode (default: ${DEFAULT-VALUE}).")
+    private int inserts = 500000;
 
     @Override
     void checkOptions() {

@@ -20,8 +20,7 @@ import picocli.CommandLine.Option;
         name = "redo",
         footer = "spg99 bench redo --rounds 1",
         description =
-                "Throughput of a writer with and without the Pageserver, how far that lags, and heavy work beside a stock server.",
-        mixinStandardHelpOptions = true)
+                "Throughput of a writer with and without the Pageserver, how far that lags, and heavy work beside a stock server.")
 final class RedoBench extends Benchmark {
 
     private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(10);
@@ -38,23 +37,17 @@ final class RedoBench extends Benchmark {
             description = "What to measure: lag, heavy (default: ${DEFAULT-VALUE}).")
     private List<Row> rows = List.of();
 
-    @Option(
-            names = "--load-scale",
-            defaultValue = "50",
-            description = "pgbench's scale for the row heavy (default: ${DEFAULT-VALUE}).")
-    private int loadScale;
+    @Option(names = "--load-scale", description = "pgbench's scale for the row heavy (default: ${DEFAULT-VALUE}).")
+    private int loadScale = 50;
 
-    @Option(
-            names = "--keys",
-            defaultValue = "2000000",
-            description = "Random keys for the row heavy (default: ${DEFAULT-VALUE}).")
-    private int keys;
+    @Option(names = "--keys", description = "Random keys for the row heavy (default: ${DEFAULT-VALUE}).")
+    private int keys = 2000000;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
-    @Option(names = "--seconds", defaultValue = "15", description = PgBench.SECONDS_HELP)
-    private int seconds;
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 15;
 
     @Mixin
     private final PgBenchLoad load = new PgBenchLoad(20);

@@ -23,25 +23,20 @@ import picocli.CommandLine.Option;
  */
 @Command(
         name = "remote",
-        description = "Wakes, reads and recovery over a distant S3 bucket, beside a local directory. Needs minio.",
-        mixinStandardHelpOptions = true)
+        description = "Wakes, reads and recovery over a distant S3 bucket, beside a local directory. Needs minio.")
 final class RemoteBench extends Benchmark {
 
     /** With {@code --tpcb}, the database is this many times as large as the compute's cache. */
     private static final int CACHES_PER_DATABASE = 4;
 
-    @Option(
-            names = "--scale",
-            defaultValue = "30",
-            description = "pgbench's scale; each unit is 15 MB (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale; each unit is 15 MB (default: ${DEFAULT-VALUE}).")
+    private int scale = 30;
 
     @Option(
             names = "--rounds",
-            defaultValue = "3",
             description = "Interleaved rounds (default: ${DEFAULT-VALUE}). The rows trips, select and crash get a third"
                     + " of them.")
-    private int rounds;
+    private int rounds = 3;
 
     @Option(
             names = "--rows",
@@ -59,21 +54,18 @@ final class RemoteBench extends Benchmark {
 
     @Option(
             names = "--seconds",
-            defaultValue = "10",
             description = "Length of select-only, and of the load before a crash (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 10;
 
     @Option(
             names = "--delay",
-            defaultValue = "25",
             description = "Milliseconds that each request to the bucket waits (default: ${DEFAULT-VALUE}).")
-    private int delayMillis;
+    private int delayMillis = 25;
 
     @Option(
             names = "--warm-up",
-            defaultValue = "10",
             description = "Wakes of each platform before the first round (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 10;
 
     @Option(names = "--trace", description = "Print each request: its begin and end in ms, its size and its target.")
     private boolean trace;

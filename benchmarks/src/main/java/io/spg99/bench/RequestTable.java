@@ -5,15 +5,9 @@ import java.util.List;
 import java.util.Set;
 
 /** Prints requests to a bucket for each minute, by their kind. The bytes include the headers of HTTP. */
-final class RequestTable {
+record RequestTable(double minutes) {
 
     private static final Set<String> UPLOADS = Set.of("PUT", "POST");
-
-    private final double minutes;
-
-    private RequestTable(double minutes) {
-        this.minutes = minutes;
-    }
 
     /** Prints the heading. */
     static RequestTable begin(String title, long nanos) {

@@ -23,15 +23,14 @@ import picocli.CommandLine.Option;
 @Command(
         name = "roles",
         footer = "spg99 bench roles --clients-per-role 4,40",
-        description = "TPC-B as five roles, beside the same clients as the owner.",
-        mixinStandardHelpOptions = true)
+        description = "TPC-B as five roles, beside the same clients as the owner.")
 final class RolesBench extends Benchmark {
 
     private static final int ROLES = 5;
     private static final String PASSWORD = "password-of-a-benchmark";
 
-    @Option(names = "--scale", defaultValue = "10", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
-    private int scale;
+    @Option(names = "--scale", description = "pgbench's scale (default: ${DEFAULT-VALUE}).")
+    private int scale = 10;
 
     @Option(
             names = "--clients-per-role",
@@ -40,14 +39,13 @@ final class RolesBench extends Benchmark {
             description = "Clients of each of the five pgbench processes (default: ${DEFAULT-VALUE}).")
     private List<Integer> clientsPerRole;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
     @Option(
             names = "--seconds",
-            defaultValue = "10",
             description = "Length of each run, and of each side's warm-up (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 10;
 
     @Override
     void measure(Path directory) throws Exception {

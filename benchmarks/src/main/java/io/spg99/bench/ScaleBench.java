@@ -12,8 +12,7 @@ import picocli.CommandLine.Option;
         name = "scale",
         footer = "spg99 bench scale --rows wal,move",
         description =
-                "Two groups of Safekeepers beside one, a move between them, and 100,000 sleeping databases beside 100.",
-        mixinStandardHelpOptions = true)
+                "Two groups of Safekeepers beside one, a move between them, and 100,000 sleeping databases beside 100.")
 final class ScaleBench extends Benchmark {
 
     /** {@link Copies} numbers its databases with seven digits. */
@@ -33,71 +32,55 @@ final class ScaleBench extends Benchmark {
             description = "What to measure: wal, move, sleeping, bytes (default: all).")
     private Set<Row> rows = EnumSet.allOf(Row.class);
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "4",
-            description = "Interleaved rounds of wal and move (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds of wal and move (default: ${DEFAULT-VALUE}).")
+    private int rounds = 4;
 
     @Option(
             names = "--seconds",
-            defaultValue = "4",
             description = "Length of each load of wal, and of the load before each move (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    private int seconds = 4;
 
     @Option(
             names = "--rate",
-            defaultValue = "2",
             description = "MB of WAL a second that each Safekeeper of wal can take (default: ${DEFAULT-VALUE}).")
-    private int rate;
+    private int rate = 2;
 
-    @Option(
-            names = "--size",
-            defaultValue = "150MB",
-            description = "Size of the database of move, such as 5GB (default: ${DEFAULT-VALUE}).")
-    private String size;
+    @Option(names = "--size", description = "Size of the database of move, such as 5GB (default: ${DEFAULT-VALUE}).")
+    private String size = "150MB";
 
-    @Option(names = "--clients", defaultValue = "16", description = "Clients of move (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients of move (default: ${DEFAULT-VALUE}).")
+    private int clients = 16;
 
     @Option(
             names = "--think-time",
-            defaultValue = "0",
             description = "Milliseconds that a client of move waits after each commit (default: ${DEFAULT-VALUE}).")
-    private int thinkMillis;
+    private int thinkMillis = 0;
 
     @Option(
             names = "--databases",
-            defaultValue = "100000",
             description = "Databases of the large platform of sleeping (default: ${DEFAULT-VALUE}).")
-    private int databases;
+    private int databases = 100000;
 
     @Option(
             names = "--few",
-            defaultValue = "100",
             description = "Databases that the API creates on each platform of sleeping. The others are copies"
                     + " (default: ${DEFAULT-VALUE}).")
-    private int few;
+    private int few = 100;
 
-    @Option(
-            names = "--wakes",
-            defaultValue = "20",
-            description = "Measured wakes on each platform of sleeping (default: ${DEFAULT-VALUE}).")
-    private int wakes;
+    @Option(names = "--wakes", description = "Measured wakes on each platform of sleeping (default: ${DEFAULT-VALUE}).")
+    private int wakes = 20;
 
     @Option(
             names = "--lists",
-            defaultValue = "50",
             description =
                     "Measured lists of each kind in sleeping, after as many to warm up (default: ${DEFAULT-VALUE}).")
-    private int lists;
+    private int lists = 50;
 
     /** With the default, the pages that are only partly filled add less than a percent. */
     @Option(
             names = "--copies",
-            defaultValue = "2000",
             description = "Copies of a database whose rows are measured in bytes (default: ${DEFAULT-VALUE}).")
-    private int copies;
+    private int copies = 2000;
 
     @Override
     void checkOptions() {

@@ -29,8 +29,7 @@ import picocli.CommandLine.Option;
         name = "storage",
         footer = "spg99 bench storage --megabytes 100",
         description = "Size of what object storage holds of a database after random"
-                + " updates, beside its live data compressed, and what such updates upload.",
-        mixinStandardHelpOptions = true)
+                + " updates, beside its live data compressed, and what such updates upload.")
 final class StorageBench extends Benchmark {
 
     private static final Duration SNAPSHOT_LIMIT = Duration.ofMinutes(10);
@@ -57,29 +56,20 @@ final class StorageBench extends Benchmark {
             description = "What to measure: size, uploads (default: ${DEFAULT-VALUE}).")
     private List<Row> measured = List.of();
 
-    @Option(
-            names = "--rate",
-            defaultValue = "10000",
-            description = "Updates a second for the row uploads (default: ${DEFAULT-VALUE}).")
-    private int rate;
+    @Option(names = "--rate", description = "Updates a second for the row uploads (default: ${DEFAULT-VALUE}).")
+    private int rate = 10000;
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "200",
-            description = "Length of those updates on each platform (default: ${DEFAULT-VALUE}).")
-    private int seconds;
+    @Option(names = "--seconds", description = "Length of those updates on each platform (default: ${DEFAULT-VALUE}).")
+    private int seconds = 200;
 
-    @Option(names = "--megabytes", defaultValue = "500", description = "Size of the table (default: ${DEFAULT-VALUE}).")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "Size of the table (default: ${DEFAULT-VALUE}).")
+    private int megabytes = 500;
 
-    @Option(names = "--updates", defaultValue = "1000000", description = "Random updates (default: ${DEFAULT-VALUE}).")
-    private int updates;
+    @Option(names = "--updates", description = "Random updates (default: ${DEFAULT-VALUE}).")
+    private int updates = 1000000;
 
-    @Option(
-            names = "--batch",
-            defaultValue = "10000",
-            description = "Updates in one transaction (default: ${DEFAULT-VALUE}).")
-    private int batch;
+    @Option(names = "--batch", description = "Updates in one transaction (default: ${DEFAULT-VALUE}).")
+    private int batch = 10000;
 
     @Override
     void measure(Path directory) throws Exception {

@@ -26,33 +26,25 @@ import picocli.CommandLine.Option;
 @Command(
         name = "storm",
         footer = "spg99 bench storm --rounds 2",
-        description = "Many sleeping databases woken at once, beside starts of stock PostgreSQL servers.",
-        mixinStandardHelpOptions = true)
+        description = "Many sleeping databases woken at once, beside starts of stock PostgreSQL servers.")
 final class StormBench extends Benchmark {
 
     /** Longer than the Gateway lets anybody wait. */
     private static final int LIMIT_SECONDS = 60;
 
-    @Option(names = "--databases", defaultValue = "200", description = "Databases (default: ${DEFAULT-VALUE}).")
-    private int databases;
+    @Option(names = "--databases", description = "Databases (default: ${DEFAULT-VALUE}).")
+    private int databases = 200;
 
-    @Option(
-            names = "--servers",
-            defaultValue = "50",
-            description = "Stock servers (default: ${DEFAULT-VALUE}); each takes 40 MB of disk.")
-    private int servers;
+    @Option(names = "--servers", description = "Stock servers (default: ${DEFAULT-VALUE}); each takes 40 MB of disk.")
+    private int servers = 50;
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Rounds, after one that does not count (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Rounds, after one that does not count (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
     @Option(
             names = "--servers-at-once",
-            defaultValue = "0",
             description = "Stock servers that start at one time (default: two for each processor).")
-    private int serversAtOnce;
+    private int serversAtOnce = 0;
 
     @Option(
             names = "--set",

@@ -17,8 +17,7 @@ import picocli.CommandLine.Option;
 /** Copies a database with the same statements on a platform and on a stock server. */
 @Command(
         name = "template",
-        description = "CREATE DATABASE ... TEMPLATE until the first row of the copy, beside a stock server.",
-        mixinStandardHelpOptions = true)
+        description = "CREATE DATABASE ... TEMPLATE until the first row of the copy, beside a stock server.")
 final class TemplateBench extends Benchmark {
 
     @Option(
@@ -29,17 +28,13 @@ final class TemplateBench extends Benchmark {
             description = "Sizes of the template (default: ${DEFAULT-VALUE}).")
     private List<String> sizes;
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "5",
-            description = "Interleaved rounds for each size (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds for each size (default: ${DEFAULT-VALUE}).")
+    private int rounds = 5;
 
     @Option(
             names = "--warm-up",
-            defaultValue = "3",
             description = "Copies on the platform before the first round (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 3;
 
     private interface Login {
         Connection to(String database) throws SQLException;

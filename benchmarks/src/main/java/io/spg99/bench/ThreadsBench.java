@@ -18,8 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "threads",
         footer = "spg99 bench threads --share 10 --rounds 2",
-        description = "Throughput of one database by the number of slow processors that the Gateway has.",
-        mixinStandardHelpOptions = true)
+        description = "Throughput of one database by the number of slow processors that the Gateway has.")
 final class ThreadsBench extends Benchmark {
 
     /** Where control groups of version 1 are; threads of one process may be in several. */
@@ -43,25 +42,23 @@ final class ThreadsBench extends Benchmark {
 
     @Option(
             names = "--share",
-            defaultValue = "10",
             description =
                     "What each thread gets of a processor, in percent (default: ${DEFAULT-VALUE}). Below 100, this needs root and cgroup v1.")
-    private int share;
+    private int share = 10;
 
-    @Option(names = "--clients", defaultValue = "200", description = "Clients (default: ${DEFAULT-VALUE}).")
-    private int clients;
+    @Option(names = "--clients", description = "Clients (default: ${DEFAULT-VALUE}).")
+    private int clients = 200;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
-    private int rounds;
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
 
-    @Option(names = "--seconds", defaultValue = "10", description = PgBench.SECONDS_HELP)
-    private int seconds;
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 10;
 
     @Option(
             names = "--warm-up",
-            defaultValue = "10",
             description = "Seconds of a first run through each Gateway, without a quota (default: ${DEFAULT-VALUE}).")
-    private int warmUp;
+    private int warmUp = 10;
 
     /** One for each thread with a quota. After a signal, another thread of this JVM reads the list. */
     private final List<Path> groups = new CopyOnWriteArrayList<>();

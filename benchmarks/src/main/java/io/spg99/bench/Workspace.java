@@ -13,28 +13,16 @@ import java.util.concurrent.TimeUnit;
  * The directory and the processes of a benchmark. Closing it removes them, and so does a signal that ends this JVM. It
  * ends every child of this JVM, so the JVM must run nothing but the benchmark.
  */
-final class Workspace implements Closeable {
+record Workspace(Path directory, Closeable outside) implements Closeable {
 
     /** A process that is killed leaves its shared memory behind, so each gets this long to end by itself. */
     private static final int STOP_SECONDS = 15;
-
-    private final Path directory;
-    private final Closeable outside;
-
-    private Workspace(Path directory, Closeable outside) {
-        this.directory = directory;
-        this.outside = outside;
-    }
 
     /** @param outside removes what the benchmark has made outside the directory; it may be called twice */
     static Workspace open(Closeable outside) throws IOException {
         Workspace workspace = new Workspace(DevProcess.temporaryDirectory(), outside);
         Runtime.getRuntime().addShutdownHook(new Thread(workspace::closeAtExit, "end-benchmark"));
         return workspace;
-    }
-
-    Path directory() {
-        return directory;
     }
 
     private void closeAtExit() {

@@ -83,7 +83,7 @@ final class Api {
         }
 
         boolean isError(String name) {
-            return json().get("error").text().equals(name);
+            return json().text("error").equals(name);
         }
     }
 
@@ -132,9 +132,8 @@ final class Api {
         List<Json> items = new ArrayList<>();
         while (true) {
             Json page = get(query(path, "limit", "" + PAGE, "offset", "" + items.size()));
-            items.addAll(page.get("items").items());
-            if (page.get("items").items().isEmpty()
-                    || items.size() >= page.get("total").number()) {
+            items.addAll(page.items("items"));
+            if (page.items("items").isEmpty() || items.size() >= page.number("total")) {
                 return items;
             }
         }
@@ -362,7 +361,7 @@ final class Api {
 
     /** Returns the server's error message, or a hint that the server is not SPG99. */
     private String message(Answer answer) {
-        String message = answer.json().get("message").text();
+        String message = answer.json().text("message");
         return message.isEmpty()
                 ? "%s answered %d, but not with an SPG99 response: is it the right address?"
                         .formatted(server.url(), answer.status())

@@ -32,7 +32,7 @@ final class ApplyCommand {
         if (call.has("--prune") && wanted.tenants().isEmpty()) {
             throw Failure.failed("the file names no tenant: --prune would delete all tenants and databases");
         }
-        String server = call.api().server().url();
+        String server = call.serverUrl();
         List<Change> changes;
         try {
             changes = differences(call.api(), wanted, call.has("--prune"));
@@ -40,21 +40,20 @@ final class ApplyCommand {
         } catch (Failure e) {
             throw e.with("nothing was changed");
         }
-        call.output()
-                .list(
-                        changes.stream().map(Change::row).toList(),
-                        "CHANGE=change",
-                        "OBJECT=object",
-                        "NAME=name",
-                        "SETTINGS=settings");
+        call.printList(
+                changes.stream().map(Change::row).toList(),
+                "CHANGE=change",
+                "OBJECT=object",
+                "NAME=name",
+                "SETTINGS=settings");
         call.caller().out().flush();
         if (changes.isEmpty()) {
-            call.caller().say("Nothing to change on " + server + ".");
+            call.say("Nothing to change on " + server + ".");
             return;
         }
         remindOfDeleted(call, changes);
         if (call.has("--dry-run")) {
-            call.caller().say("Nothing was changed on " + server + ": this is a dry run.");
+            call.say("Nothing was changed on " + server + ": this is a dry run.");
             return;
         }
         List<String> doomed =
@@ -67,7 +66,7 @@ final class ApplyCommand {
                 .forEach(change ->
                         HistoryRetention.askBeforeShortening(call, DatabaseName.parse(change.name()), change.body()));
         make(call, changes);
-        call.caller().say("Changes made on %s: %d.".formatted(server, changes.size()));
+        call.say("Changes made on %s: %d.".formatted(server, changes.size()));
     }
 
     /** A file that names a deleted database gets an empty one, which its user may not expect. */
@@ -79,7 +78,7 @@ final class ApplyCommand {
                 .forEach(name -> KeptDatabases.reminder(
                                 kept.computeIfAbsent(name.tenant(), tenant -> KeptDatabases.of(call.api(), tenant)),
                                 name)
-                        .ifPresent(call.caller()::say));
+                        .ifPresent(call::say));
     }
 
     private static void make(Call call, List<Change> changes) {
@@ -124,11 +123,11 @@ final class ApplyCommand {
                         .ifPresent(changes::add);
             }
             // A file cannot declare a branch, so its silence about one means nothing.
-            databases.values().removeIf(database -> !database.get("parent").isNull());
+            databases.values().removeIf(database -> !database.isNull("parent"));
             for (Json database : living(databases)) {
                 deletions.add(new Change(
                         Kind.DELETE_DATABASE,
-                        tenant.name() + "/" + database.get("name").text(),
+                        tenant.name() + "/" + database.text("name"),
                         "",
                         DeletionCommands.pathById(database),
                         Json.NULL));
@@ -143,8 +142,8 @@ final class ApplyCommand {
 
     /** An operator can change some defaults. An older server does not list them, so the declared ones are used. */
     static Map<String, Json> defaults(Api api) {
-        Map<String, Json> listed = byName(
-                api.find("/v2/database-settings").orElse(Json.NULL).get("items").items());
+        Map<String, Json> listed =
+                byName(api.find("/v2/database-settings").orElse(Json.NULL).items("items"));
         Map<String, Json> defaults = new LinkedHashMap<>();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             Json value = listed.getOrDefault(setting.field(), Json.NULL).get("default");
@@ -163,9 +162,9 @@ final class ApplyCommand {
     }
 
     private static Change tenantDeletion(Api api, Json tenant) {
-        String name = tenant.get("name").text();
+        String name = tenant.text("name");
         List<String> lost = living(byName(api.all(Api.path("v2", "tenants", name, "dbs")))).stream()
-                .map(database -> database.get("name").text())
+                .map(database -> database.text("name"))
                 .toList();
         String details = lost.isEmpty() ? "" : "with " + String.join(", ", lost);
         return new Change(
@@ -201,7 +200,7 @@ final class ApplyCommand {
     }
 
     private static boolean isDeleting(Json object) {
-        return object.get("state").text().equals("deleting");
+        return object.text("state").equals("deleting");
     }
 
     private static List<Json> living(Map<String, Json> objects) {
@@ -210,7 +209,7 @@ final class ApplyCommand {
 
     private static Map<String, Json> byName(List<Json> objects) {
         Map<String, Json> byName = new LinkedHashMap<>();
-        objects.forEach(object -> byName.put(object.get("name").text(), object));
+        objects.forEach(object -> byName.put(object.text("name"), object));
         return byName;
     }
 }

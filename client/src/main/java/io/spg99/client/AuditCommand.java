@@ -38,10 +38,8 @@ final class AuditCommand {
         do {
             String size = String.valueOf(Math.min(PAGE, limit - entries.size()));
             Json page = call.api().get(Api.query(path, "limit", size, "before", before));
-            entries.addAll(page.get("items").items());
-            before = page.get("next_before").isNull()
-                    ? ""
-                    : page.get("next_before").text();
+            entries.addAll(page.items("items"));
+            before = page.isNull("next_before") ? "" : page.text("next_before");
         } while (!before.isEmpty() && entries.size() < limit);
         Output output = call.output();
         output.list(
@@ -56,9 +54,9 @@ final class AuditCommand {
                 "DETAILS=details");
         call.caller().out().flush();
         if (entries.isEmpty()) {
-            call.caller().say("The audit log has no such entry.");
+            call.say("The audit log has no such entry.");
         } else if (!before.isEmpty()) {
-            call.caller().say("There are older entries. To see them, raise --limit or use --until.");
+            call.say("There are older entries. To see them, raise --limit or use --until.");
         }
     }
 
@@ -90,8 +88,7 @@ final class AuditCommand {
     }
 
     private static Json row(Json entry) {
-        String count =
-                entry.get("count").number() > 1 ? " (" + entry.get("count").text() + " times)" : "";
+        String count = entry.number("count") > 1 ? " (" + entry.text("count") + " times)" : "";
         return Json.object()
                 .with("at", entry.get("at"))
                 .with("key", entry.get("key_name"))
@@ -114,12 +111,11 @@ final class AuditCommand {
 
     /** A changed setting is shown with its old and new value, and not again as a field. Ids are too long here. */
     private static String details(Json entry) {
-        List<Json> changes = entry.get("changes").items();
+        List<Json> changes = entry.items("changes");
         return Stream.concat(
-                        changes.stream()
-                                .map(change -> change.get("setting").text() + "=" + join(change, "->", "from", "to")),
-                        entry.get("fields").items().stream()
-                                .filter(field -> !field.get("name").text().equals("id"))
+                        changes.stream().map(change -> change.text("setting") + "=" + join(change, "->", "from", "to")),
+                        entry.items("fields").stream()
+                                .filter(field -> !field.text("name").equals("id"))
                                 .filter(field -> changes.stream()
                                         .noneMatch(
                                                 change -> change.get("setting").equals(field.get("name"))))

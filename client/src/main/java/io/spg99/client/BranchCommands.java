@@ -76,20 +76,19 @@ final class BranchCommands {
                                 name,
                                 parent,
                                 moment.resolved(branch.get("branched_at")));
-        call.caller().say("%s. 'spg99 dsn %s' prints its connection string.".formatted(done, name));
-        BroughtBack.sentences(branch).forEach(call.caller()::say);
+        call.say("%s. 'spg99 dsn %s' prints its connection string.".formatted(done, name));
+        BroughtBack.sentences(branch).forEach(call::say);
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;
         // A table that does not go to a terminal usually goes to a job's log, where no password belongs.
         if (!call.output().isTable() || call.caller().terminal().isPresent()) {
             shown.with("dsn", dsn);
         }
-        call.output().one(shown);
+        call.printOne(shown);
     }
 
     static boolean isCreated(Json database) {
-        return !List.of("creating", "error", "deleting")
-                .contains(database.get("state").text());
+        return !List.of("creating", "error", "deleting").contains(database.text("state"));
     }
 
     private static DatabaseName branchName(DatabaseName parent, String text) {
@@ -112,19 +111,18 @@ final class BranchCommands {
 
     private static void rotate(Call call) {
         DatabaseName name = call.database();
-        if (call.api().get(name.path()).get("parent").isNull()) {
+        if (call.api().get(name.path()).isNull("parent")) {
             throw Failure.failed(
                     "%s is not a branch, so it has the tenant's password: 'spg99 tenant rotate %s' changes that"
                             .formatted(name, name.tenant()));
         }
         call.confirm("Give branch %s on %s a new password? New connections with the old one are refused."
-                .formatted(name, call.api().server().url()));
+                .formatted(name, call.serverUrl()));
         Json login = call.api().post(name.path() + "/credentials/rotate", Json.NULL);
-        call.output()
-                .one(Json.object()
-                        .with("tenant", name.tenant())
-                        .with("name", name.database())
-                        .with("pg_user", login.get("pg_user")));
-        call.caller().say("'spg99 dsn %s' shows the new password.".formatted(name));
+        call.printOne(Json.object()
+                .with("tenant", name.tenant())
+                .with("name", name.database())
+                .with("pg_user", login.get("pg_user")));
+        call.say("'spg99 dsn %s' shows the new password.".formatted(name));
     }
 }

@@ -46,7 +46,7 @@ final class BranchTree {
     List<Json> rows() {
         return nodes.stream()
                 .map(node -> node.database()
-                        .with("label", node.line() + node.database().get("name").text()))
+                        .with("label", node.line() + node.database().text("name")))
                 .toList();
     }
 }

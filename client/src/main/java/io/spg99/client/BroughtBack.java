@@ -21,9 +21,9 @@ final class BroughtBack {
                 back.get("prepared_transactions"),
                 "These transactions are prepared again, and hold their locks until COMMIT PREPARED or"
                         + " ROLLBACK PREPARED: %s.");
-        if (back.get("omitted_names").number() > 0) {
+        if (back.number("omitted_names") > 0) {
             sentences.add("%s more names are not listed: look at pg_roles and pg_prepared_xacts."
-                    .formatted(back.get("omitted_names").text()));
+                    .formatted(back.text("omitted_names")));
         }
         return sentences;
     }

@@ -136,8 +136,28 @@ final class Call {
         return known;
     }
 
+    String serverUrl() {
+        return api().server().url();
+    }
+
+    Map<String, String> environment() {
+        return caller.environment();
+    }
+
+    void say(String line) {
+        caller.say(line);
+    }
+
     Output output() {
         return new Output(caller, value("--output").orElse("table"));
+    }
+
+    void printOne(Json object) {
+        output().one(object);
+    }
+
+    void printList(List<Json> rows, String... columns) {
+        output().list(rows, columns);
     }
 
     boolean has(String option) {

@@ -46,7 +46,7 @@ final class Cells {
             return preparation(value);
         }
         if (field.equals("room") && value.isObject()) {
-            return bytes(value.get("left_bytes").number()) + " left";
+            return bytes(value.number("left_bytes")) + " left";
         }
         if (field.equals("max_wal_rate")) {
             return bytes(value.number()) + "/s";
@@ -66,8 +66,7 @@ final class Cells {
 
     /** An import that follows its source has an error while no change arrives. */
     static Json importStatus(Json mark) {
-        return mark.get("status").text().equals("following")
-                        && !mark.get("error").isNull()
+        return mark.text("status").equals("following") && !mark.isNull("error")
                 ? Json.of("stalled")
                 : mark.get("status");
     }
@@ -75,22 +74,20 @@ final class Cells {
     private static String unfinishedImport(Json mark) {
         return "%s (from %s)%s"
                 .formatted(
-                        mark.get("status").text(),
-                        mark.get("source").text(),
-                        mark.get("error").isNull()
-                                ? ""
-                                : ": " + mark.get("error").text());
+                        mark.text("status"),
+                        mark.text("source"),
+                        mark.isNull("error") ? "" : ": " + mark.text("error"));
     }
 
     private static String preparation(Json prepared) {
         List<String> steps = new ArrayList<>();
-        if (!prepared.get("required_prepare_sha256").isNull()) {
+        if (!prepared.isNull("required_prepare_sha256")) {
             steps.add("required script");
         }
-        if (prepared.get("schema_only").isTrue()) {
+        if (prepared.isTrue("schema_only")) {
             steps.add("schema only");
         }
-        if (!prepared.get("prepare_sha256").isNull()) {
+        if (!prepared.isNull("prepare_sha256")) {
             steps.add("script");
         }
         return String.join(", ", steps);

@@ -9,13 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the command that a command line names, and runs it or prints its help. */
-final class CommandLine {
-
-    private final List<Command> commands;
-
-    CommandLine(List<Command> commands) {
-        this.commands = commands;
-    }
+record CommandLine(List<Command> commands) {
 
     void run(List<String> given, Caller caller) throws IOException {
         List<String> words = new ArrayList<>(given);

@@ -134,18 +134,14 @@ final class Completion {
                         : call.api().all(Api.path("v2", "tenants", last.substring(0, slash), "dbs")).stream()
                                 .map(database -> database.at("tenant/name").text());
             }
-            case "NODE" ->
-                NodeCommands.nodes(call).stream().map(node -> node.get("name").text());
-            case "GROUP" ->
-                GroupCommands.groups(call).stream()
-                        .map(group -> group.get("group").text());
+            case "NODE" -> NodeCommands.nodes(call).stream().map(node -> node.text("name"));
+            case "GROUP" -> GroupCommands.groups(call).stream().map(group -> group.text("group"));
             case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };
     }
 
     private static Stream<String> tenants(Call call) {
-        return call.api().all("/v2/tenants").stream()
-                .map(tenant -> tenant.get("name").text());
+        return call.api().all("/v2/tenants").stream().map(tenant -> tenant.text("name"));
     }
 }

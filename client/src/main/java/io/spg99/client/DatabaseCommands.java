@@ -162,8 +162,7 @@ final class DatabaseCommands {
                     ? "'spg99 db create TENANT/DB' creates one."
                     : "The states are " + String.join(", ", STATES) + ".";
             String filter = state.map(word -> " has the state " + word).orElse("");
-            call.caller()
-                    .say("No database on %s%s. %s".formatted(call.api().server().url(), filter, advice));
+            call.say("No database on %s%s. %s".formatted(call.serverUrl(), filter, advice));
         }
     }
 
@@ -183,14 +182,14 @@ final class DatabaseCommands {
         List<String> tenants = call.optionalArgument(0)
                 .map(List::of)
                 .orElseGet(() -> call.api().all("/v2/tenants").stream()
-                        .map(tenant -> tenant.get("name").text())
+                        .map(tenant -> tenant.text("name"))
                         .toList());
         List<Json> databases = new ArrayList<>();
         for (String tenant : tenants) {
             String path = Api.path("v2", "tenants", tenant, "dbs");
             call.api().all(path).stream()
                     .filter(database ->
-                            state.isEmpty() || database.get("state").text().equals(state.get()))
+                            state.isEmpty() || database.text("state").equals(state.get()))
                     .forEach(databases::add);
         }
         return databases;
@@ -212,9 +211,9 @@ final class DatabaseCommands {
         Json body = SettingOptions.read(call).with("name", name.database());
         call.value("--group").ifPresent(group -> body.with(GroupCommands.FIELD, group));
         Json made = call.api().post(name.listPath(), body);
-        call.caller().say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
+        call.say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));
         sayLimits(call, call.database(), made);
-        finish(call, made, database -> !database.get("state").text().equals("creating"));
+        finish(call, made, database -> !database.text("state").equals("creating"));
     }
 
     private static void show(Call call) {
@@ -238,55 +237,44 @@ final class DatabaseCommands {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())
                     + ", --postgres-build");
         }
-        if (settings.has("logical_replication")
-                && !settings.get("logical_replication").isTrue()) {
+        if (settings.has("logical_replication") && !settings.isTrue("logical_replication")) {
             OperationCommands.askBeforeLosses(
                     call, "logical_replication_off", "Turn logical replication of %s off?".formatted(call.database()));
         }
         HistoryRetention.askBeforeShortening(call, call.database(), settings);
-        boolean unprotects =
-                settings.has("protected") && !settings.get("protected").isTrue() && !settings.has("expires_at");
+        boolean unprotects = settings.has("protected") && !settings.isTrue("protected") && !settings.has("expires_at");
         Json expiry = unprotects ? call.api().get(call.database().path()).get("expires_at") : Json.NULL;
         Json changed = call.api().call("PATCH", call.database().path(), settings);
-        if (!expiry.isNull() && changed.get("expires_at").isNull()) {
-            call.caller()
-                    .say("Its expiry passed at %s, while it was protected. It no longer expires."
-                            .formatted(expiry.text()));
+        if (!expiry.isNull() && changed.isNull("expires_at")) {
+            call.say("Its expiry passed at %s, while it was protected. It no longer expires.".formatted(expiry.text()));
         }
-        if (settings.has("logical_replication")
-                && !changed.get("logical_replication").isTrue()) {
-            changed.get("slots")
-                    .items()
-                    .forEach(slot -> call.caller()
-                            .say("The replication slot %s is dropped with its unread changes."
-                                    .formatted(slot.get("name").text())));
+        if (settings.has("logical_replication") && !changed.isTrue("logical_replication")) {
+            changed.items("slots")
+                    .forEach(slot -> call.say("The replication slot %s is dropped with its unread changes."
+                            .formatted(slot.text("name"))));
         }
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
             sayLimits(call, call.database(), changed);
         }
-        finish(
-                call,
-                changed,
-                database -> hasProfile(database, database.get("target_profile").text()));
+        finish(call, changed, database -> hasProfile(database, database.text("target_profile")));
     }
 
     /** The limits decide what a database may cost, and the user may not have named them. */
     static void sayLimits(Call call, DatabaseName name, Json database) {
-        if (!database.get("autoscale").isTrue()) {
+        if (!database.isTrue("autoscale")) {
             return;
         }
-        String min = database.get("min_profile").text();
-        String max = database.get("max_profile").text();
+        String min = database.text("min_profile");
+        String max = database.text("max_profile");
         String range = min.equals(max)
                 ? "Both autoscaling limits are the same, so %s stays at %s.".formatted(name, min)
                 : "Autoscaling keeps %s between %s and %s.".formatted(name, min, max);
-        call.caller().say(range + " --min-profile and --max-profile change that.");
+        call.say(range + " --min-profile and --max-profile change that.");
     }
 
     private static boolean hasProfile(Json database, String profile) {
-        return database.get("current_profile").text().equals(profile)
-                && List.of("STEADY", "COOLDOWN")
-                        .contains(database.get("scale_state").text());
+        return database.text("current_profile").equals(profile)
+                && List.of("STEADY", "COOLDOWN").contains(database.text("scale_state"));
     }
 
     private static void start(Call call) {
@@ -295,10 +283,9 @@ final class DatabaseCommands {
             // A start that a full cluster refuses leaves the database asleep, and not in the state 'error'.
             if (is("booting").test(accepted)
                     && is("stopped").test(database)
-                    && !database.get("last_error").isNull()
-                    && !database.get("restoring").isTrue()) {
-                throw Failure.failed("%s did not start: %s"
-                        .formatted(call.database(), database.get("last_error").text()));
+                    && !database.isNull("last_error")
+                    && !database.isTrue("restoring")) {
+                throw Failure.failed("%s did not start: %s".formatted(call.database(), database.text("last_error")));
             }
             return is("ready").test(database);
         });
@@ -317,10 +304,10 @@ final class DatabaseCommands {
     }
 
     private static Predicate<Json> is(String state) {
-        return database -> database.get("import").isNull()
-                ? database.get("state").text().equals(state)
+        return database -> database.isNull("import")
+                ? database.text("state").equals(state)
                 // The state stays creating during an import.
-                : database.get("current_scale").number() == (state.equals("ready") ? 1 : 0);
+                : database.number("current_scale") == (state.equals("ready") ? 1 : 0);
     }
 
     private static void act(Call call, String action, Predicate<Json> done) {

@@ -62,7 +62,7 @@ final class DatabaseSummary {
             }
         });
         output.one(summary);
-        List<Json> slots = database.get("slots").items();
+        List<Json> slots = database.items("slots");
         if (!slots.isEmpty()) {
             output.raw("\n");
             output.list(
@@ -103,11 +103,11 @@ final class DatabaseSummary {
         return switch (field) {
             case "current_profile" -> !database.get(field).equals(database.get("size"));
             case "target_profile" -> !database.get(field).equals(database.get("current_profile"));
-            case "scale_state" -> !database.get(field).text().equals("STEADY");
-            case "min_profile", "max_profile" -> database.get("autoscale").isTrue();
-            case "allowed_addresses" -> !database.get(field).items().isEmpty();
-            case "replicas", "replicas_running" -> database.get("replicas").number() > 0;
-            case "restoring", "logical_replication" -> database.get(field).isTrue();
+            case "scale_state" -> !database.text(field).equals("STEADY");
+            case "min_profile", "max_profile" -> database.isTrue("autoscale");
+            case "allowed_addresses" -> !database.items(field).isEmpty();
+            case "replicas", "replicas_running" -> database.number("replicas") > 0;
+            case "restoring", "logical_replication" -> database.isTrue(field);
             default -> true;
         };
     }

@@ -41,18 +41,15 @@ final class DeletionCommands {
                 .map(tenant -> Api.path("v2", "tenants", tenant, "dbs"))
                 .orElse("/v2/dbs");
         List<Json> found = call.api().all(Api.query(path, "deleted", "true"));
-        call.output()
-                .list(
-                        found,
-                        "DATABASE=tenant/name",
-                        "DELETED=deleted_at",
-                        "KEPT UNTIL=" + KeptDatabases.PURGE_AT,
-                        "STORAGE=storage_bytes",
-                        "ID=id");
+        call.printList(
+                found,
+                "DATABASE=tenant/name",
+                "DELETED=deleted_at",
+                "KEPT UNTIL=" + KeptDatabases.PURGE_AT,
+                "STORAGE=storage_bytes",
+                "ID=id");
         if (found.isEmpty()) {
-            call.caller()
-                    .say("No deleted database is kept on %s."
-                            .formatted(call.api().server().url()));
+            call.say("No deleted database is kept on %s.".formatted(call.serverUrl()));
         }
     }
 
@@ -61,9 +58,7 @@ final class DeletionCommands {
         call.value("--name").ifPresent(name -> body.with("name", name));
         call.value("--tenant").ifPresent(tenant -> body.with("tenant", tenant));
         Json back = call.api().post(call.database().path() + "/undelete", body);
-        call.caller()
-                .say("Undeleted %s/%s. The next connection wakes it."
-                        .formatted(back.get("tenant").text(), back.get("name").text()));
+        call.say("Undeleted %s/%s. The next connection wakes it.".formatted(back.text("tenant"), back.text("name")));
         DatabaseSummary.print(call.output(), back);
     }
 
@@ -80,22 +75,18 @@ final class DeletionCommands {
                 ? call.api().find(name.path()).orElse(Json.NULL)
                 : call.api().get(name.path());
         if (database.isNull()) {
-            call.caller().say("There is no database %s, so nothing was deleted.".formatted(name));
+            call.say("There is no database %s, so nothing was deleted.".formatted(name));
             return;
         }
         requireUnprotected(database);
         String staying = branchesThatStay(call, database);
         call.confirm("Delete database %s on %s and all its data%s?%s"
-                .formatted(
-                        name,
-                        call.api().server().url(),
-                        purge ? ", for good" : "",
-                        staying.isEmpty() ? "" : " " + staying));
-        if (!database.get(ImportApi.FIELD).isNull()) {
+                .formatted(name, call.serverUrl(), purge ? ", for good" : "", staying.isEmpty() ? "" : " " + staying));
+        if (!database.isNull(ImportApi.FIELD)) {
             FollowCommands.beforeDeletion(call, database);
         }
         // The session that has cleaned the source may still count as a client.
-        boolean following = database.get(ImportApi.FIELD).get("status").text().equals("following");
+        boolean following = database.get(ImportApi.FIELD).text("status").equals("following");
         String force = call.has("--force") || following ? "true" : "";
         String path = Api.query(pathById(database), "force", force, "purge", purge ? "true" : "");
         // An earlier deletion may have ended since the database was read.
@@ -106,56 +97,47 @@ final class DeletionCommands {
             Watch.gone(call, database);
         }
         if (!staying.isEmpty()) {
-            call.caller().say(staying);
+            call.say(staying);
         }
         if (!purge) {
             KeptDatabases.sayHowLong(call, name, deleted);
         }
-        call.output().one(deleted);
+        call.printOne(deleted);
     }
 
     /** A request that names the ID cannot reach another database, also if it is sent again after a lost answer. */
     static String pathById(Json database) {
-        return new DatabaseName(
-                        database.get("tenant").text(), database.get("id").text())
-                .path();
+        return new DatabaseName(database.text("tenant"), database.text("id")).path();
     }
 
     /** Fails before anybody is asked to confirm what the server would refuse. */
     static void requireUnprotected(Json database) {
         if (database.get(DatabaseSetting.PROTECTED.field()).isTrue()) {
             throw Failure.failed("%1$s/%2$s is protected: 'spg99 db set %1$s/%2$s --protected off' allows its deletion"
-                    .formatted(
-                            database.get("tenant").text(), database.get("name").text()));
+                    .formatted(database.text("tenant"), database.text("name")));
         }
     }
 
     private static Optional<Json> lastDeleted(Call call, DatabaseName name) {
         return KeptDatabases.of(call.api(), name.tenant()).stream()
-                .filter(database -> database.get("name").text().equals(name.database())
-                        || database.get("id").text().equals(name.database()))
+                .filter(database -> database.text("name").equals(name.database())
+                        || database.text("id").equals(name.database()))
                 .findFirst();
     }
 
     /** The request names the ID, so that it cannot hit a database that has taken the name meanwhile. */
     private static void purgeDeleted(Call call, DatabaseName name, Json database) {
-        String id = database.get("id").text();
+        String id = database.text("id");
         // The whole command may be a repetition.
-        if (database.get("purge_needs_id").isTrue() && !name.database().equals(id)) {
+        if (database.isTrue("purge_needs_id") && !name.database().equals(id)) {
             throw Failure.failed(
                     ("nothing was purged, because this could be a repeated command for a later database of this name:"
                                     + " 'spg99 db delete %s/%s --purge' purges the one that was deleted at %s")
-                            .formatted(
-                                    name.tenant(),
-                                    id,
-                                    database.get("deleted_at").text()));
+                            .formatted(name.tenant(), id, database.text("deleted_at")));
         }
         call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
-                .formatted(
-                        name,
-                        call.api().server().url(),
-                        database.get("deleted_at").text()));
-        call.output().one(call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL));
+                .formatted(name, call.serverUrl(), database.text("deleted_at")));
+        call.printOne(call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL));
     }
 
     /** Returns a sentence, or nothing if the database has no branches. */
@@ -167,8 +149,8 @@ final class DeletionCommands {
         DatabaseName name = call.database();
         List<String> branches = call.api().all(Api.query(name.listPath(), "parent", name.database())).stream()
                 .filter(branch -> branch.get("parent_id").equals(database.get("id")))
-                .filter(branch -> !branch.get("state").text().equals("deleting"))
-                .map(branch -> branch.get("name").text())
+                .filter(branch -> !branch.text("state").equals("deleting"))
+                .map(branch -> branch.text("name"))
                 .toList();
         return branches.isEmpty() ? "" : "Its branches stay, with their data: %s.".formatted(Cells.some(branches));
     }

@@ -37,11 +37,11 @@ final class DiffCommand {
         } catch (Output.ReaderGone e) {
             // The exit code holds also if the reader has taken only the first lines.
         }
-        if (answer.get("truncated").isTrue()) {
-            call.caller().say("The diff is too long, so only its beginning is shown.");
+        if (answer.isTrue("truncated")) {
+            call.say("The diff is too long, so only its beginning is shown.");
         }
-        if (answer.get("identical").isTrue()) {
-            call.caller().say("The schemas are the same.");
+        if (answer.isTrue("identical")) {
+            call.say("The schemas are the same.");
         } else if (call.has("--exit-code")) {
             throw Failure.different("the schemas differ");
         }
@@ -53,10 +53,10 @@ final class DiffCommand {
 
     private static void print(Call call, Json answer) {
         if (!call.output().isTable()) {
-            call.output().one(answer);
+            call.printOne(answer);
             return;
         }
-        String text = Cells.plainLines(answer.get("diff").text());
+        String text = Cells.plainLines(answer.text("diff"));
         call.output().raw(call.caller().colours() ? coloured(text) : text);
     }
 

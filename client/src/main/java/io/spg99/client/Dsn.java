@@ -47,7 +47,7 @@ record Dsn(
 
     static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
         // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
-        boolean branch = !call.api().get(name.path()).get("parent").isNull();
+        boolean branch = !call.api().get(name.path()).isNull("parent");
         Json credentials =
                 call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
         String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
@@ -71,7 +71,7 @@ record Dsn(
                 login[1],
                 name.database(),
                 call.api().server().ca(),
-                credentials.get("platform_server_name").text(),
+                credentials.text("platform_server_name"),
                 gateways);
     }
 
@@ -81,11 +81,10 @@ record Dsn(
         DatabaseName name = call.database();
         if (call.has("--read")) {
             dsn = dsn.ofReplicas();
-            if (call.api().get(name.path()).get("read_dsn").isNull()) {
-                call.caller()
-                        .say("%s has no replicas, so its writer serves this connection string in read-only mode."
-                                        .formatted(name)
-                                + " 'spg99 db set %s --replicas 1' allows one.".formatted(name));
+            if (call.api().get(name.path()).isNull("read_dsn")) {
+                call.say("%s has no replicas, so its writer serves this connection string in read-only mode."
+                                .formatted(name)
+                        + " 'spg99 db set %s --replicas 1' allows one.".formatted(name));
             }
         }
         String text = dsn.as(form, new DatabaseName(name.tenant(), dsn.database));
@@ -125,9 +124,8 @@ record Dsn(
         Json credentials = call.api().get(call.database().path() + "/credentials");
         Dsn dsn = of(call, call.database(), Optional.of(GatewayList.of(credentials)));
         if (!dsn.serverName.isEmpty()) {
-            call.caller()
-                    .say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
-                            + " of these hosts.");
+            call.say("The Gateways show the operator's certificate. With sslmode=verify-full, it must name each"
+                    + " of these hosts.");
         }
         return dsn;
     }

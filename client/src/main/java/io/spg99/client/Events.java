@@ -85,11 +85,9 @@ final class Events {
     /** Describes a state change or an operation. */
     private static String what(Json event) {
         if (event.has("operation")) {
-            return "%s by %s"
-                    .formatted(event.get("operation").text(), event.get("by").text());
+            return "%s by %s".formatted(event.text("operation"), event.text("by"));
         }
-        String reason = event.get("reason").text();
-        return event.get("from").text() + " -> " + event.get("to").text()
-                + (reason.isEmpty() ? "" : "  (" + reason + ")");
+        String reason = event.text("reason");
+        return event.text("from") + " -> " + event.text("to") + (reason.isEmpty() ? "" : "  (" + reason + ")");
     }
 }

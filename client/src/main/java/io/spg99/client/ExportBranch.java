@@ -45,8 +45,7 @@ final class ExportBranch implements AutoCloseable {
                 parent.database().substring(0, Math.min(parent.database().length(), PREFIX_LENGTH));
         String suffix = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         this.name = new DatabaseName(parent.tenant(), prefix + "_export_" + suffix);
-        List<Json> permissions =
-                call.api().get("/v2/keys/current").get("permissions").items();
+        List<Json> permissions = call.api().get("/v2/keys/current").items("permissions");
         if (!permissions.containsAll(List.of(Json.of("can_create_db"), Json.of("can_delete")))) {
             throw call.api()
                     .forbidden("an export creates and deletes a temporary branch, so it needs an API key with"
@@ -98,9 +97,7 @@ final class ExportBranch implements AutoCloseable {
             call.api().call("PATCH", name.path(), Json.object().with("expires_at", LIFETIME));
         } catch (Failure e) {
             if (!timer.isShutdown()) {
-                call.caller()
-                        .say("Could not extend the life of the temporary branch %s: %s"
-                                .formatted(name, e.getMessage()));
+                call.say("Could not extend the life of the temporary branch %s: %s".formatted(name, e.getMessage()));
             }
         }
     }
@@ -119,9 +116,8 @@ final class ExportBranch implements AutoCloseable {
                 }
             }
         } catch (Failure e) {
-            call.caller()
-                    .say("Could not delete the temporary branch %s, which expires within %s: %s"
-                            .formatted(name, renewable ? LIFETIME : LIFETIME_WITHOUT_RENEWAL, e.getMessage()));
+            call.say("Could not delete the temporary branch %s, which expires within %s: %s"
+                    .formatted(name, renewable ? LIFETIME : LIFETIME_WITHOUT_RENEWAL, e.getMessage()));
         }
     }
 

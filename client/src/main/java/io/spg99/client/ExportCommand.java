@@ -21,7 +21,7 @@ final class ExportCommand {
         }
         HistoryRetention.requireKnown(call, call.api().get(name.path()));
         Moment moment = Moment.of(call);
-        ClientPrograms programs = ClientPrograms.find(call.caller().environment(), ClientPrograms.PLATFORM_MAJOR);
+        ClientPrograms programs = ClientPrograms.find(call.environment(), ClientPrograms.PLATFORM_MAJOR);
         Progress progress = ImportCommand.progress(call.caller());
         try (ExportBranch branch = new ExportBranch(call);
                 NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {
@@ -36,18 +36,15 @@ final class ExportCommand {
                 progress.say("The history has no rows of unlogged tables, so these are empty in the dump: %s."
                         .formatted(Cells.some(result.unloggedTables())));
             }
-            call.output()
-                    .one(Json.object()
-                            .with("tenant", name.tenant())
-                            .with("name", name.database())
-                            .with("at", resolved.value())
-                            .with("file", path)
-                            .with("file_bytes", bytes)
-                            .with(
-                                    "roles",
-                                    Json.list(result.roles().stream()
-                                            .map(Json::of)
-                                            .toList())));
+            call.printOne(Json.object()
+                    .with("tenant", name.tenant())
+                    .with("name", name.database())
+                    .with("at", resolved.value())
+                    .with("file", path)
+                    .with("file_bytes", bytes)
+                    .with(
+                            "roles",
+                            Json.list(result.roles().stream().map(Json::of).toList())));
         } finally {
             ImportCommand.clearStatus(call.caller());
         }

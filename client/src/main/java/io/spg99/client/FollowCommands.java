@@ -26,7 +26,7 @@ final class FollowCommands {
         try {
             Json mark =
                     call.api().find(call.database().path()).orElse(Json.NULL).get(ImportApi.FIELD);
-            if (mark.get("status").text().equals(Target.FOLLOWING) && !call.has("--check")) {
+            if (mark.text("status").equals(Target.FOLLOWING) && !call.has("--check")) {
                 Optional<Endpoint> given = givenSource(call);
                 given.ifPresent(source -> requireSameSource(call, mark, source));
                 showLag(call, given, progress);
@@ -41,7 +41,7 @@ final class FollowCommands {
 
     private static void begin(Call call, Endpoint endpoint, Progress progress) {
         ImportOptions options = ImportCommand.options(call);
-        ServerSource server = new ServerSource(endpoint, options, call.caller().environment());
+        ServerSource server = new ServerSource(endpoint, options, call.environment());
         try (LiveSource source = new LiveSource(server, options, refusal(call, endpoint))) {
             if (call.has("--check")) {
                 ImportCommand.printFindings(call, server.description(), ImportCommand.check(call, source));
@@ -74,7 +74,7 @@ final class FollowCommands {
     }
 
     private static Following following(Call call, Optional<Endpoint> source, Progress progress) {
-        return new Following(new ImportApi(call), source, call.caller().environment(), progress);
+        return new Following(new ImportApi(call), source, call.environment(), progress);
     }
 
     /** Returns why the operator does not allow the source's address. */
@@ -83,9 +83,7 @@ final class FollowCommands {
         Json verdict = call.api()
                 .find(Api.query("/v2/subscription-source", "host", host))
                 .orElseThrow(() -> Failure.failed(call.api().tooOld()));
-        return verdict.get("reason").isNull()
-                ? Optional.empty()
-                : Optional.of(verdict.get("reason").text());
+        return verdict.isNull("reason") ? Optional.empty() : Optional.of(verdict.text("reason"));
     }
 
     private static Optional<Endpoint> givenSource(Call call) throws IOException {
@@ -96,7 +94,7 @@ final class FollowCommands {
         if (!Endpoint.isDsn(from)) {
             throw Failure.wrongCall("only a server can be followed, so --from needs a connection string");
         }
-        return Optional.of(Endpoint.parse(from, call.caller().environment()));
+        return Optional.of(Endpoint.parse(from, call.environment()));
     }
 
     static void cutover(Call call) throws IOException {
@@ -149,24 +147,23 @@ final class FollowCommands {
 
     /** Cleans the source of a database that is about to be deleted, or says what remains there. */
     static void beforeDeletion(Call call, Json database) {
-        boolean follows = database.get(ImportApi.FIELD).get("status").text().equals(Target.FOLLOWING);
-        remains(database).ifPresent(remains -> call.caller().say(follows ? giveUp(call, remains) : remains));
+        boolean follows = database.get(ImportApi.FIELD).text("status").equals(Target.FOLLOWING);
+        remains(database).ifPresent(remains -> call.say(follows ? giveUp(call, remains) : remains));
     }
 
     /** Says what remains at the sources of databases that are deleted together. */
     static void sayWhatRemains(Call call, List<Json> databases) {
-        databases.forEach(database -> remains(database).ifPresent(call.caller()::say));
+        databases.forEach(database -> remains(database).ifPresent(call::say));
     }
 
     /** A command that has failed has cleaned the source, or has said what remains. A killed one still looks running. */
     private static Optional<String> remains(Json database) {
         Json mark = database.get(ImportApi.FIELD);
         // Released servers do not send "follow".
-        boolean follows = mark.has("follow")
-                ? mark.get("follow").isTrue()
-                : mark.get("source").text().endsWith(LiveSource.SUFFIX);
-        return follows && !mark.get("status").text().equals(Target.FAILED)
-                ? Optional.of(SourceObjects.of(database.get("id").text()).howToRemove(sourceOf(mark)))
+        boolean follows =
+                mark.has("follow") ? mark.isTrue("follow") : mark.text("source").endsWith(LiveSource.SUFFIX);
+        return follows && !mark.text("status").equals(Target.FAILED)
+                ? Optional.of(SourceObjects.of(database.text("id")).howToRemove(sourceOf(mark)))
                 : Optional.empty();
     }
 
@@ -181,6 +178,6 @@ final class FollowCommands {
     }
 
     private static String sourceOf(Json mark) {
-        return mark.get("source").text().replace(LiveSource.SUFFIX, "");
+        return mark.text("source").replace(LiveSource.SUFFIX, "");
     }
 }

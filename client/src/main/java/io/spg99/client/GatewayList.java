@@ -34,7 +34,7 @@ record GatewayList(List<String> addresses) {
     /** @throws Failure if the server lists none */
     static GatewayList of(Json credentials) {
         List<String> addresses =
-                credentials.get("gateways").items().stream().map(Json::text).toList();
+                credentials.items("gateways").stream().map(Json::text).toList();
         if (addresses.isEmpty()) {
             throw Failure.failed("the server lists no Gateways, because it has none or runs an earlier release:"
                     + " leave out --all-gateways");

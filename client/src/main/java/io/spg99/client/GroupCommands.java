@@ -26,7 +26,7 @@ final class GroupCommands {
                                 "groups",
                                 "",
                                 "List the Safekeeper groups with their state and room.",
-                                call -> call.output().list(groups(call), COLUMNS))
+                                call -> call.printList(groups(call), COLUMNS))
                         .examples("", "drain 2", "recover 2", "remove 2"),
                 Watch.always(Command.of(
                                 "groups drain",
@@ -38,7 +38,7 @@ final class GroupCommands {
                                 "groups undrain",
                                 "GROUP",
                                 "Let a drained group take databases again.",
-                                call -> call.output().one(call.api().post(path(call) + "/undrain", Json.NULL)))
+                                call -> call.printOne(call.api().post(path(call) + "/undrain", Json.NULL)))
                         .examples("2"),
                 Watch.always(Command.of(
                                         "groups recover",
@@ -69,7 +69,7 @@ final class GroupCommands {
     }
 
     static List<Json> groups(Call call) {
-        return call.api().get("/v2/safekeeper-groups").get("items").items();
+        return call.api().get("/v2/safekeeper-groups").items("items");
     }
 
     private static void move(Call call) {
@@ -77,12 +77,10 @@ final class GroupCommands {
         Json body = Json.object().with(FIELD, call.required("--group"));
         Json before = call.api().get(name.path());
         Json after = call.api().post(name.path() + "/move", body);
-        if (after.get("restoring").isTrue()) {
+        if (after.isTrue("restoring")) {
             after = RestoreCommands.await(call, name, before, after);
         }
-        call.caller()
-                .say("%s is in Safekeeper group %s."
-                        .formatted(name, after.get(FIELD).text()));
+        call.say("%s is in Safekeeper group %s.".formatted(name, after.text(FIELD)));
         DatabaseSummary.print(call.output(), after);
     }
 
@@ -95,10 +93,7 @@ final class GroupCommands {
         call.confirm(
                 ("Recover the databases of Safekeeper group %s on %s (%s in all)? They lose their replication slots, and"
                                 + " the commits that are not in the bucket, which are usually those of the group's last seconds.")
-                        .formatted(
-                                call.argument(0),
-                                call.api().server().url(),
-                                group.get("databases").text()));
+                        .formatted(call.argument(0), call.serverUrl(), group.text("databases")));
         awaitEmpty(
                 call, call.api().post(path(call) + "/recover" + (call.has("--force") ? "?force=true" : ""), Json.NULL));
     }
@@ -108,26 +103,24 @@ final class GroupCommands {
         AtomicReference<String> said = new AtomicReference<>("");
         Json last = Watch.until(call, name, accepted, () -> Optional.of(find(call)), found -> {
                     Json group = found.orElseThrow();
-                    String state = group.get("state").text();
+                    String state = group.text("state");
                     if (state.equals("active")) {
                         throw Failure.failed(name + " was undrained during the wait");
                     }
                     String progress = progress(group);
                     if (!progress.equals(said.getAndSet(progress))) {
-                        call.caller().say(name + " is " + progress + ".");
+                        call.say(name + " is " + progress + ".");
                     }
                     return state.equals("drained");
                 })
                 .orElseThrow();
-        call.output().one(last);
+        call.printOne(last);
     }
 
     private static String progress(Json group) {
-        long left = (long) group.get("databases").number();
-        String state = group.get("state").text();
-        String error = group.get("last_error").isNull()
-                ? ""
-                : "; " + group.get("last_error").text();
+        long left = (long) group.number("databases");
+        String state = group.text("state");
+        String error = group.isNull("last_error") ? "" : "; " + group.text("last_error");
         return left == 0 ? state : "%s: %d database%s left%s".formatted(state, left, left == 1 ? "" : "s", error);
     }
 
@@ -140,17 +133,17 @@ final class GroupCommands {
     private static Json find(Call call) {
         List<Json> groups = groups(call);
         return groups.stream()
-                .filter(group -> group.get("group").text().equals(call.argument(0)))
+                .filter(group -> group.text("group").equals(call.argument(0)))
                 .findFirst()
                 .orElseThrow(() -> Failure.failed("there is no Safekeeper group '%s'; the groups are %s"
                         .formatted(
                                 call.argument(0),
                                 Cells.some(groups.stream()
-                                        .map(group -> group.get("group").text())
+                                        .map(group -> group.text("group"))
                                         .toList()))));
     }
 
     private static String path(Call call) {
-        return Api.path("v2", "safekeeper-groups", find(call).get("group").text());
+        return Api.path("v2", "safekeeper-groups", find(call).text("group"));
     }
 }

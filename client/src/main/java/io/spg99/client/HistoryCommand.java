@@ -36,8 +36,8 @@ final class HistoryCommand {
         Output output = call.output();
         if (output.isTable()) {
             output.one(overview(history, database));
-            printRestores(output, history.get("restores").items());
-            printCommits(output, history.get("notable_commits").items());
+            printRestores(output, history.items("restores"));
+            printCommits(output, history.items("notable_commits"));
             printTree(output, tree);
         } else {
             List.of("parent", "archive_lag_seconds", "storage_bytes", "live_bytes", "history_bytes")
@@ -63,9 +63,7 @@ final class HistoryCommand {
     }
 
     private static String end(Json history, String field) {
-        return "%s (LSN %s)"
-                .formatted(
-                        history.get(field).text(), history.get(field + "_lsn").text());
+        return "%s (LSN %s)".formatted(history.text(field), history.text(field + "_lsn"));
     }
 
     private static void printRestores(Output output, List<Json> restores) {
@@ -86,7 +84,7 @@ final class HistoryCommand {
     }
 
     private static void addIfUsed(List<String> columns, List<Json> rows, String title, String list) {
-        if (rows.stream().anyMatch(row -> !row.get(list).items().isEmpty())) {
+        if (rows.stream().anyMatch(row -> !row.items(list).isEmpty())) {
             columns.add(title + "=" + list);
         }
     }
@@ -99,20 +97,19 @@ final class HistoryCommand {
 
     private static String changes(Json commit) {
         List<String> changes = new ArrayList<>();
-        for (Json change : commit.get("changes").items()) {
-            String kind = change.get("kind").text().toUpperCase(Locale.ROOT);
-            String name = change.get("name").text();
+        for (Json change : commit.items("changes")) {
+            String kind = change.text("kind").toUpperCase(Locale.ROOT);
+            String name = change.text("name");
             Json rows = change.get("rows");
             changes.add(
                     rows.isNull()
-                            ? "%s %s %s"
-                                    .formatted(kind, change.get("object_type").text(), name)
+                            ? "%s %s %s".formatted(kind, change.text("object_type"), name)
                             : "%s %s %s of %s".formatted(kind, rows.text(), rows.number() == 1 ? "row" : "rows", name));
         }
-        if (commit.get("omitted_changes").number() > 0) {
-            changes.add("and %s more".formatted(commit.get("omitted_changes").text()));
+        if (commit.number("omitted_changes") > 0) {
+            changes.add("and %s more".formatted(commit.text("omitted_changes")));
         }
-        return (commit.get("undone").isTrue() ? "(undone) " : "") + String.join(", ", changes);
+        return (commit.isTrue("undone") ? "(undone) " : "") + String.join(", ", changes);
     }
 
     private static void printTree(Output output, BranchTree tree) {
@@ -123,24 +120,17 @@ final class HistoryCommand {
     }
 
     private static void advise(Call call, Json history) {
-        List<Json> commits = history.get("notable_commits").items();
+        List<Json> commits = history.items("notable_commits");
         if (commits.isEmpty()) {
             return;
         }
         if (call.output().isTable()) {
-            call.caller()
-                    .say(
-                            "'spg99 db branch %s before --at %s' copies the state just before the first commit in the list."
-                                    .formatted(
-                                            call.database(),
-                                            commits.getFirst().get("before_lsn").text()));
+            call.say("'spg99 db branch %s before --at %s' copies the state just before the first commit in the list."
+                    .formatted(call.database(), commits.getFirst().text("before_lsn")));
         }
-        if (history.get("more_commits").isTrue()) {
-            call.caller()
-                    .say("'spg99 db history %s --before %s' lists older commits."
-                            .formatted(
-                                    call.database(),
-                                    commits.getLast().get("before_lsn").text()));
+        if (history.isTrue("more_commits")) {
+            call.say("'spg99 db history %s --before %s' lists older commits."
+                    .formatted(call.database(), commits.getLast().text("before_lsn")));
         }
     }
 }

@@ -23,7 +23,7 @@ final class HistoryRetention {
 
     /** Returns empty if the wanted retention is not shorter than the present one. */
     static Optional<String> question(Api api, DatabaseName name, Json wanted) {
-        String before = api.get(name.path()).get(FIELD).text();
+        String before = api.get(name.path()).text(FIELD);
         String after = (wanted.equals(SettingValues.RESET)
                         ? ApplyCommand.defaults(api).getOrDefault(FIELD, wanted)
                         : wanted)
@@ -35,7 +35,7 @@ final class HistoryRetention {
         Instant keptFrom = now.minus(Durations.parse(after).orElseThrow());
         // A branch key may not read the history, which can be as long as its retention.
         Instant earliest = api.getIfAllowed(name.path() + "/history?limit=1")
-                .map(history -> Instant.parse(history.get("earliest").text()).truncatedTo(ChronoUnit.SECONDS))
+                .map(history -> Instant.parse(history.text("earliest")).truncatedTo(ChronoUnit.SECONDS))
                 .orElseGet(() -> now.minus(Durations.parse(before).orElseThrow()));
         String loss = earliest.isBefore(keptFrom)
                 ? "This discards %s of history for good, from %s to %s."

@@ -38,12 +38,10 @@ final class ImportApi implements Platform {
         return call.api().find(name.path()).map(database -> {
             Json mark = database.get(FIELD);
             return new Database(
-                    database.get("id").text(),
-                    mark.isNull()
-                            ? Optional.empty()
-                            : Optional.of(mark.get("status").text()),
-                    mark.get("updated_at").text(),
-                    database.get("state").text().equals("deleting"));
+                    database.text("id"),
+                    mark.isNull() ? Optional.empty() : Optional.of(mark.text("status")),
+                    mark.text("updated_at"),
+                    database.text("state").equals("deleting"));
         });
     }
 
@@ -69,7 +67,7 @@ final class ImportApi implements Platform {
             return create(source, Optional.empty());
         }
         if (answer.good()) {
-            return Json.parse(answer.text()).get("id").text();
+            return Json.parse(answer.text()).text("id");
         }
         throw Refusals.isUnknownField(answer, FIELD)
                 ? Failure.failed(call.api().tooOld())
@@ -79,8 +77,8 @@ final class ImportApi implements Platform {
     @Override
     public void delete() {
         call.api().find(name.path()).ifPresent(database -> {
-            if (!database.get("state").text().equals("deleting")) {
-                if (database.get(FIELD).isNull()) {
+            if (!database.text("state").equals("deleting")) {
+                if (database.isNull(FIELD)) {
                     throw Failure.failed("another import has just completed " + name);
                 }
                 call.api().call("DELETE", Api.query(DeletionCommands.pathById(database), "force", "true"), Json.NULL);
@@ -92,8 +90,7 @@ final class ImportApi implements Platform {
     @Override
     public long snapshotPosition() {
         try {
-            String[] halves =
-                    call.api().get(name.path()).get("snapshot_lsn").text().split("/", -1);
+            String[] halves = call.api().get(name.path()).text("snapshot_lsn").split("/", -1);
             return halves.length == 2 ? (Long.parseLong(halves[0], 16) << 32) + Long.parseLong(halves[1], 16) : 0;
         } catch (Failure e) {
             if (e.isTemporary()) {

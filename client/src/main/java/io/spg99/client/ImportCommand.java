@@ -86,7 +86,7 @@ final class ImportCommand {
     private static Source source(Call call, String from, ImportOptions options) {
         Path file = call.caller().directory().resolve(from);
         if (!from.isEmpty() && Files.exists(file)) {
-            return new FileSource(file, options, call.caller().environment(), progress(call.caller()));
+            return new FileSource(file, options, call.environment(), progress(call.caller()));
         }
         if (!Endpoint.isDsn(from)) {
             // A mistyped connection string can contain a password.
@@ -94,10 +94,7 @@ final class ImportCommand {
                     "--from needs a dump file, or a connection string such as postgres://USER@HOST/DATABASE"
                             + (from.matches("[^:@=]+") ? "; there is no file " + from : ""));
         }
-        return new ServerSource(
-                Endpoint.parse(from, call.caller().environment()),
-                options,
-                call.caller().environment());
+        return new ServerSource(Endpoint.parse(from, call.environment()), options, call.environment());
     }
 
     /** Returns the value of {@code --from}, or the connection string that it refers to. */
@@ -185,20 +182,19 @@ final class ImportCommand {
                 }
             }
         } else {
-            call.output()
-                    .list(findings.stream()
-                            .map(finding -> Json.object()
-                                    .with("severity", finding.severity().word())
-                                    .with("kind", finding.kind())
-                                    .with("message", finding.message())
-                                    .with("advice", finding.advice()))
-                            .toList());
+            call.printList(findings.stream()
+                    .map(finding -> Json.object()
+                            .with("severity", finding.severity().word())
+                            .with("kind", finding.kind())
+                            .with("message", finding.message())
+                            .with("advice", finding.advice()))
+                    .toList());
         }
         if (findings.stream().anyMatch(Finding::blocks)) {
             throw Failure.failed(
                     "%s cannot be imported until its blockers are removed; nothing was changed".formatted(source));
         }
-        call.caller().say("%s has no blockers. Nothing was changed.".formatted(source));
+        call.say("%s has no blockers. Nothing was changed.".formatted(source));
     }
 
     private static void printResult(Call call, Progress progress, Import.Result result, Duration time) {

@@ -55,16 +55,15 @@ final class IntegrityCommands {
                         name,
                         accepted,
                         () -> call.api().find(path + "/integrity"),
-                        now -> now.map(found -> found.get("state").text().equals("idle"))
+                        now -> now.map(found -> found.text("state").equals("idle"))
                                 .orElse(true))
                 .orElseThrow(() -> Failure.failed(name + " was deleted during the wait"));
-        if (!report.get("last_error").isNull()) {
-            throw Failure.failed("cannot %s %s: %s"
-                    .formatted(action, name, report.get("last_error").text()));
+        if (!report.isNull("last_error")) {
+            throw Failure.failed("cannot %s %s: %s".formatted(action, name, report.text("last_error")));
         }
         call.output().text(describe(report), report);
         call.caller().out().flush();
-        if (report.get("damaged").number() > 0) {
+        if (report.number("damaged") > 0) {
             throw Failure.failed(
                     action.equals("verify")
                             ? "%s has damage: run 'spg99 db repair %s'"
@@ -76,34 +75,33 @@ final class IntegrityCommands {
 
     private static String describe(Json report) {
         StringBuilder text = new StringBuilder();
-        report.get("repaired").items().forEach(damage -> text.append(describe(damage, true)));
-        report.get("damage").items().forEach(damage -> text.append(describe(damage, false)));
+        report.items("repaired").forEach(damage -> text.append(describe(damage, true)));
+        report.items("damage").forEach(damage -> text.append(describe(damage, false)));
         return text
                 + "Checked %s objects and read %s; damaged objects: %s."
                         .formatted(
-                                report.get("objects").text(),
+                                report.text("objects"),
                                 Cells.text("read_bytes", report.get("bytes")),
-                                report.get("damaged").text());
+                                report.text("damaged"));
     }
 
     private static String describe(Json damage, boolean repaired) {
-        StringBuilder text = new StringBuilder("%s %s\n"
-                .formatted(
-                        repaired ? "repaired" : "DAMAGED", damage.get("object").text()));
-        text.append("  problem:  %s\n".formatted(damage.get("problem").text()));
+        StringBuilder text =
+                new StringBuilder("%s %s\n".formatted(repaired ? "repaired" : "DAMAGED", damage.text("object")));
+        text.append("  problem:  %s\n".formatted(damage.text("problem")));
         if (!repaired) {
             text.append("  affects:  %s\n".formatted(effect(damage)));
         }
-        if (!damage.get("remedy").text().isEmpty()) {
-            text.append("  repair:   %s\n".formatted(damage.get("remedy").text()));
+        if (!damage.text("remedy").isEmpty()) {
+            text.append("  repair:   %s\n".formatted(damage.text("remedy")));
         }
         return text.toString();
     }
 
     private static String effect(Json damage) {
-        List<Json> names = damage.get(damage.get("relations").items().isEmpty() ? "files" : "relations")
+        List<Json> names = damage.get(damage.items("relations").isEmpty() ? "files" : "relations")
                 .items();
-        return switch (damage.get("effect").text()) {
+        return switch (damage.text("effect")) {
             case "data" ->
                 names.isEmpty()
                         ? "the current data"
@@ -117,25 +115,16 @@ final class IntegrityCommands {
     private static void list(Call call) {
         List<Json> rows = new ArrayList<>();
         for (Json report : call.api().all("/v2/damage")) {
-            String name = report.get("tenant").isNull()
-                    ? SYSTEM
-                    : report.get("tenant").text() + "/" + report.get("database").text();
-            report.get("damage")
-                    .items()
+            String name = report.isNull("tenant") ? SYSTEM : report.text("tenant") + "/" + report.text("database");
+            report.items("damage")
                     .forEach(damage -> rows.add(damage.with("database", name)
                             .with("database_id", report.get("database_id"))
                             .with("checked_at", report.get("checked_at"))));
         }
-        call.output()
-                .list(
-                        rows,
-                        "DATABASE=database",
-                        "CHECKED=checked_at",
-                        "AFFECTS=effect",
-                        "OBJECT=object",
-                        "PROBLEM=problem");
+        call.printList(
+                rows, "DATABASE=database", "CHECKED=checked_at", "AFFECTS=effect", "OBJECT=object", "PROBLEM=problem");
         if (rows.isEmpty()) {
-            call.caller().say("No damage is known.");
+            call.say("No damage is known.");
         }
     }
 }

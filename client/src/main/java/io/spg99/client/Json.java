@@ -139,6 +139,26 @@ final class Json {
                         + get(path.substring(slash + 1)).text());
     }
 
+    String text(String field) {
+        return get(field).text();
+    }
+
+    double number(String field) {
+        return get(field).number();
+    }
+
+    List<Json> items(String field) {
+        return get(field).items();
+    }
+
+    boolean isNull(String field) {
+        return get(field).isNull();
+    }
+
+    boolean isTrue(String field) {
+        return get(field).isTrue();
+    }
+
     boolean has(String field) {
         return fields.containsKey(field);
     }

@@ -18,7 +18,7 @@ final class KeptDatabases {
         return api.send("GET", Api.query(Api.path("v2", "tenants", tenant, "dbs"), "deleted", "true", "limit", "1"), "")
                         .good()
                 ? api.all(list).stream()
-                        .filter(database -> !database.get(PURGE_AT).isNull())
+                        .filter(database -> !database.isNull(PURGE_AT))
                         .toList()
                 : List.of();
     }
@@ -26,7 +26,7 @@ final class KeptDatabases {
     /** Returns a sentence if a deleted database had this name, because a new one under that name is empty. */
     static Optional<String> reminder(List<Json> kept, DatabaseName name) {
         return kept.stream()
-                .filter(database -> database.get("name").text().equals(name.database()))
+                .filter(database -> database.text("name").equals(name.database()))
                 .findFirst()
                 .map(database ->
                         "The new %1$s is empty. A deleted one is kept until %2$s, and 'spg99 db undelete %1$s --name NAME' brings that back."
@@ -35,29 +35,24 @@ final class KeptDatabases {
 
     /** Says until when the database in the answer to a deletion is kept. An older server does not tell. */
     static void sayHowLong(Call call, DatabaseName name, Json deleted) {
-        if (!deleted.get(PURGE_AT).isNull()) {
-            call.caller().say("'spg99 db undelete %s' brings it back until %s.".formatted(name, until(deleted)));
+        if (!deleted.isNull(PURGE_AT)) {
+            call.say("'spg99 db undelete %s' brings it back until %s.".formatted(name, until(deleted)));
         } else if (deleted.has(PURGE_AT)) {
-            call.caller().say("The deletion of %s is final.".formatted(name));
+            call.say("The deletion of %s is final.".formatted(name));
         }
     }
 
     /** The same for each database in the answer to a tenant's deletion. */
     static void sayHowLong(Call call, Json tenant) {
-        for (Json database : tenant.get("databases").items()) {
-            sayHowLong(
-                    call,
-                    new DatabaseName(
-                            tenant.get("name").text(), database.get("name").text()),
-                    database);
+        for (Json database : tenant.items("databases")) {
+            sayHowLong(call, new DatabaseName(tenant.text("name"), database.text("name")), database);
         }
-        if (!tenant.has("databases") || tenant.get("databases_not_listed").number() > 0) {
-            call.caller()
-                    .say("'spg99 db list --deleted' shows all of its databases that can be undeleted, and until when.");
+        if (!tenant.has("databases") || tenant.number("databases_not_listed") > 0) {
+            call.say("'spg99 db list --deleted' shows all of its databases that can be undeleted, and until when.");
         }
     }
 
     private static Instant until(Json database) {
-        return Instant.parse(database.get(PURGE_AT).text()).truncatedTo(ChronoUnit.SECONDS);
+        return Instant.parse(database.text(PURGE_AT)).truncatedTo(ChronoUnit.SECONDS);
     }
 }

@@ -47,17 +47,16 @@ final class KeyCommands {
     }
 
     private static void list(Call call) {
-        call.output()
-                .list(
-                        call.api().all("/v2/keys"),
-                        "ID=id",
-                        "NAME=name",
-                        "SCOPE=scope",
-                        "TENANT=tenant",
-                        "BRANCHES OF=database",
-                        "MAY=permissions",
-                        "LAST USED=last_used_at",
-                        "EXPIRES=expires_at");
+        call.printList(
+                call.api().all("/v2/keys"),
+                "ID=id",
+                "NAME=name",
+                "SCOPE=scope",
+                "TENANT=tenant",
+                "BRANCHES OF=database",
+                "MAY=permissions",
+                "LAST USED=last_used_at",
+                "EXPIRES=expires_at");
     }
 
     private static void create(Call call) {
@@ -71,8 +70,8 @@ final class KeyCommands {
         });
         call.value("--can").ifPresent(words -> body.with("permissions", permissions(words, call.has("--tenant"))));
         call.value("--expires").ifPresent(text -> body.with("expires_at", Times.future("--expires", text)));
-        call.output().one(call.api().post("/v2/keys", body));
-        call.caller().say("The secret is not shown again.");
+        call.printOne(call.api().post("/v2/keys", body));
+        call.say("The secret is not shown again.");
     }
 
     private static void recover(Call call) {
@@ -83,11 +82,10 @@ final class KeyCommands {
             throw Failure.notAllowed("cannot read secrets/node.secret of a running control node: run this command"
                     + " on one, as the user that runs the node, and name its data directory with --data DIR");
         }
-        call.output()
-                .one(api.post(
-                        RECOVERY_PATH,
-                        Json.object().with("name", call.optionalArgument(0).orElse("admin"))));
-        call.caller().say("The secret is not shown again. To use it, set SPG99_TOKEN or run 'spg99 login'.");
+        call.printOne(api.post(
+                RECOVERY_PATH,
+                Json.object().with("name", call.optionalArgument(0).orElse("admin"))));
+        call.say("The secret is not shown again. To use it, set SPG99_TOKEN or run 'spg99 login'.");
     }
 
     private static Json permissions(String words, boolean oneTenant) {
@@ -100,8 +98,7 @@ final class KeyCommands {
     private static void revoke(Call call) {
         String path = Api.path("v2", "keys", call.argument(0));
         Json key = call.api().get(path);
-        call.confirm("Revoke the API key '%s' on %s?"
-                .formatted(key.get("name").text(), call.api().server().url()));
-        call.output().one(call.api().call("DELETE", path, Json.NULL));
+        call.confirm("Revoke the API key '%s' on %s?".formatted(key.text("name"), call.serverUrl()));
+        call.printOne(call.api().call("DELETE", path, Json.NULL));
     }
 }

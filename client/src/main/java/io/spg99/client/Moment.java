@@ -28,9 +28,8 @@ record Moment(String value) {
                 .map(text -> {
                     Times times = Times.from(call.api().now().truncatedTo(ChronoUnit.MILLIS));
                     if (times.mayBeMeantAsLocal(text)) {
-                        call.caller()
-                                .say("A time without a zone is in UTC. %s '%s local' means this machine's zone."
-                                        .formatted(option, text));
+                        call.say("A time without a zone is in UTC. %s '%s local' means this machine's zone."
+                                .formatted(option, text));
                     }
                     return parse(option, text, times);
                 })

@@ -74,10 +74,9 @@ final class MonitoringCommands {
         } else {
             output.list(
                     DatabaseCommands.databases(call, Optional.empty()).stream()
-                            .filter(database -> !database.get("state").text().equals("stopped"))
+                            .filter(database -> !database.text("state").equals("stopped"))
                             .sorted((one, other) -> Double.compare(
-                                    other.get("active_connections").number(),
-                                    one.get("active_connections").number()))
+                                    other.number("active_connections"), one.number("active_connections")))
                             .toList(),
                     DatabaseCommands.COLUMNS);
         }
@@ -86,17 +85,16 @@ final class MonitoringCommands {
     /** Returns the last complete step, or the current one if there is no other. */
     private static Optional<Json> newest(Json metrics) {
         List<Json> steps = rows(metrics);
-        Instant running =
-                Instant.now().minusSeconds((long) metrics.get("step_seconds").number());
+        Instant running = Instant.now().minusSeconds((long) metrics.number("step_seconds"));
         return steps.reversed().stream()
-                .filter(step -> Instant.parse(step.get("at").text()).isBefore(running))
+                .filter(step -> Instant.parse(step.text("at")).isBefore(running))
                 .findFirst()
                 .or(() -> steps.isEmpty() ? Optional.empty() : Optional.of(steps.getLast()));
     }
 
     /** Turns counters into rates, and shows each value beside its limit. */
     private static Json readable(Json step, Json metrics) {
-        double seconds = metrics.get("step_seconds").number();
+        double seconds = metrics.number("step_seconds");
         return Json.object()
                 .with("at", step.get("at"))
                 .with("profile", step.get("profile"))
@@ -111,13 +109,8 @@ final class MonitoringCommands {
                 .with("rollbacks/s", rate(step, "rollbacks", seconds))
                 .with("buffer reads/s", rate(step, "buffer_reads", seconds))
                 .with("fetched blocks/s", rate(step, "read_through_misses", seconds))
-                .with("WAL/s", Cells.bytes(step.get("wal_bytes").number() / seconds))
-                .with(
-                        "commit wait",
-                        String.format(
-                                Locale.ROOT,
-                                "%.1f ms",
-                                step.get("commit_wait_seconds").number() * 1000))
+                .with("WAL/s", Cells.bytes(step.number("wal_bytes") / seconds))
+                .with("commit wait", String.format(Locale.ROOT, "%.1f ms", step.number("commit_wait_seconds") * 1000))
                 .with("size", bytes(step, "storage_bytes"));
     }
 
@@ -126,36 +119,33 @@ final class MonitoringCommands {
     }
 
     private static String number(Json step, String field) {
-        double value = step.get(field).number();
+        double value = step.number(field);
         return String.format(Locale.ROOT, value == Math.rint(value) ? "%.0f" : "%.1f", value);
     }
 
     private static String rate(Json step, String field, double seconds) {
-        return String.format(Locale.ROOT, "%.2f", step.get(field).number() / seconds);
+        return String.format(Locale.ROOT, "%.2f", step.number(field) / seconds);
     }
 
     private static String bytes(Json step, String field) {
-        return Cells.bytes(step.get(field).number());
+        return Cells.bytes(step.number(field));
     }
 
     private static void queries(Call call) {
         String path = call.database().path() + "/queries";
         Optional<String> cancel = call.value("--cancel");
         if (cancel.isPresent()) {
-            call.output().one(call.api().post(path + Api.path(cancel.get(), "cancel"), Json.object()));
+            call.printOne(call.api().post(path + Api.path(cancel.get(), "cancel"), Json.object()));
             return;
         }
         Json queries = call.api().get(path);
         boolean running = call.has("--running");
-        List<Json> rows = running ? queries.get("running").items() : rows(queries);
-        call.output()
-                .list(
-                        call.output().isTable()
-                                ? rows.stream()
-                                        .map(MonitoringCommands::shortened)
-                                        .toList()
-                                : rows,
-                        running ? RUNNING : STATISTICS);
+        List<Json> rows = running ? queries.items("running") : rows(queries);
+        call.printList(
+                call.output().isTable()
+                        ? rows.stream().map(MonitoringCommands::shortened).toList()
+                        : rows,
+                running ? RUNNING : STATISTICS);
     }
 
     private static Json shortened(Json row) {
@@ -168,7 +158,7 @@ final class MonitoringCommands {
     }
 
     private static List<Json> rows(Json answer) {
-        return answer.items().isEmpty() ? answer.get("items").items() : answer.items();
+        return answer.items().isEmpty() ? answer.items("items") : answer.items();
     }
 
     private static void logs(Call call) {
@@ -189,7 +179,7 @@ final class MonitoringCommands {
         List<Json> lines = new ArrayList<>();
         List<Json> page;
         do {
-            String before = lines.isEmpty() ? "" : lines.getFirst().get("id").text();
+            String before = lines.isEmpty() ? "" : lines.getFirst().text("id");
             page = rows(api.get(
                     Api.query(path, "since", since, "search", search, "limit", "" + LOG_PAGE, "before", before)));
             lines.addAll(0, page);
@@ -200,7 +190,7 @@ final class MonitoringCommands {
     private static void print(Output output, Json line) {
         output.next(
                 Stream.of("at", "severity", "code", "message")
-                        .filter(field -> !line.get(field).isNull())
+                        .filter(field -> !line.isNull(field))
                         .map(field -> Cells.text(field, line.get(field)))
                         .collect(Collectors.joining("  ")),
                 line);

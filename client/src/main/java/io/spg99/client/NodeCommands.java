@@ -64,27 +64,27 @@ final class NodeCommands {
         Json answer = call.api().get("/v2/nodes");
         Json room = answer.get("room");
         // Scripts expect a JSON array, so each of its items carries the cluster's room.
-        List<Json> nodes = answer.get("items").items().stream()
+        List<Json> nodes = answer.items("items").stream()
                 .map(node -> room.isNull() ? node : node.with("cluster_room", room))
                 .toList();
         List<String> columns = new ArrayList<>(List.of(COLUMNS));
-        if (nodes.stream().anyMatch(node -> !node.get("zone").isNull())) {
+        if (nodes.stream().anyMatch(node -> !node.isNull("zone"))) {
             columns.add(columns.indexOf("ADDRESS=address"), "ZONE=zone");
         }
         if (!room.isNull()) {
             columns.addAll(List.of("MEMORY=room.size_bytes", "ROOM=room.left_bytes"));
         }
-        if (nodes.stream().anyMatch(node -> !node.get("drain_obstacle").isNull())) {
+        if (nodes.stream().anyMatch(node -> !node.isNull("drain_obstacle"))) {
             columns.add("OBSTACLE=drain_obstacle");
         }
-        call.output().list(nodes, columns.toArray(String[]::new));
+        call.printList(nodes, columns.toArray(String[]::new));
         if (call.output().isTable()) {
             call.output().raw(RoomText.of(room));
         }
     }
 
     static List<Json> nodes(Call call) {
-        return call.api().get("/v2/nodes").get("items").items();
+        return call.api().get("/v2/nodes").items("items");
     }
 
     private static void drain(Call call) {
@@ -96,7 +96,7 @@ final class NodeCommands {
         AtomicLong lastUnblocked = new AtomicLong(System.nanoTime());
         Json node = Watch.until(call, name, accepted, () -> Optional.of(find(call)), found -> {
                     Json now = found.orElseThrow();
-                    if (!now.get("drained").isTrue()) {
+                    if (!now.isTrue("drained")) {
                         throw Failure.failed(name + " was undrained during the wait");
                     }
                     Json obstacle = now.get("drain_obstacle");
@@ -109,27 +109,25 @@ final class NodeCommands {
                     }
                     String progress = progress(now);
                     if (!progress.equals(said.getAndSet(progress))) {
-                        call.caller().say(name + " is " + progress + ".");
+                        call.say(name + " is " + progress + ".");
                     }
                     return state(now).equals("drained") || OFF.contains(state(now));
                 })
                 .orElseThrow();
-        call.output().one(node);
+        call.printOne(node);
     }
 
     private static String progress(Json node) {
         if (OFF.contains(state(node))) {
             return state(node) + ", and takes no databases when it is back";
         }
-        long left = node.get("databases").isNull()
-                ? 0
-                : (long) node.get("databases").number();
+        long left = node.isNull("databases") ? 0 : (long) node.number("databases");
         return left == 0 ? state(node) : "%s: %d database%s left".formatted(state(node), left, left == 1 ? "" : "s");
     }
 
     private static void undrain(Call call) {
         find(call);
-        call.output().one(call.api().post(path(call) + "/undrain", Json.NULL));
+        call.printOne(call.api().post(path(call) + "/undrain", Json.NULL));
     }
 
     private static void remove(Call call) {
@@ -144,21 +142,18 @@ final class NodeCommands {
         if (!OFF.contains(state(node))) {
             throw Failure.failed("%s is %s: stop it first".formatted(name, state(node)));
         }
-        call.confirm("Remove node %s from %s? Its certificates stop working."
-                .formatted(name, call.api().server().url()));
+        call.confirm("Remove node %s from %s? Its certificates stop working.".formatted(name, call.serverUrl()));
         Json removed = call.api().call("DELETE", path(call), Json.NULL);
         call.output().text(name + " was removed.", removed);
-        removed.get("warnings").items().forEach(warning -> call.caller().say(warning.text()));
-        List<String> roles = node.get("roles").items().stream().map(Json::text).toList();
+        removed.items("warnings").forEach(warning -> call.say(warning.text()));
+        List<String> roles = node.items("roles").stream().map(Json::text).toList();
         if (roles.contains("control")) {
-            call.caller()
-                    .say("Unless a new node takes its address, delete %s from cluster.seeds on all machines."
-                            .formatted(node.get("address").text()));
+            call.say("Unless a new node takes its address, delete %s from cluster.seeds on all machines."
+                    .formatted(node.text("address")));
         }
         if (roles.contains("safekeeper")) {
-            call.caller()
-                    .say("Replace its Safekeeper: join a machine with the same safekeeper.id. Until then, commits"
-                            + " stop if another Safekeeper fails.");
+            call.say("Replace its Safekeeper: join a machine with the same safekeeper.id. Until then, commits"
+                    + " stop if another Safekeeper fails.");
         }
     }
 
@@ -166,18 +161,18 @@ final class NodeCommands {
     private static Json find(Call call) {
         List<Json> nodes = nodes(call);
         return nodes.stream()
-                .filter(node -> node.get("name").text().equals(call.argument(0)))
+                .filter(node -> node.text("name").equals(call.argument(0)))
                 .findFirst()
                 .orElseThrow(() -> Failure.failed("there is no node '%s'; the nodes are %s"
                         .formatted(
                                 call.argument(0),
                                 Cells.some(nodes.stream()
-                                        .map(node -> node.get("name").text())
+                                        .map(node -> node.text("name"))
                                         .toList()))));
     }
 
     private static String state(Json node) {
-        return node.get("state").text();
+        return node.text("state");
     }
 
     private static String path(Call call) {

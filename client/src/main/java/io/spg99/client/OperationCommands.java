@@ -36,7 +36,7 @@ final class OperationCommands {
                 sayLosses(call, operation);
                 operation.fields().remove("losses");
             }
-            call.output().one(operation);
+            call.printOne(operation);
             return;
         }
         List<String> query =
@@ -45,10 +45,8 @@ final class OperationCommands {
                 .ifPresent(
                         name -> query.addAll(List.of("database", call.database().toString())));
         call.value("--state").ifPresent(state -> query.addAll(List.of("state", state)));
-        List<Json> operations = call.api()
-                .get(Api.query(PATH, query.toArray(String[]::new)))
-                .get("items")
-                .items();
+        List<Json> operations =
+                call.api().get(Api.query(PATH, query.toArray(String[]::new))).items("items");
         if (operations.isEmpty() && call.optionalArgument(0).isPresent()) {
             // A mistyped name then gets its error. A deleted database still has its operations.
             call.api().get(call.database().path());
@@ -57,28 +55,26 @@ final class OperationCommands {
             operations.forEach(
                     operation -> operation.with("name", name(operation)).with("note", note(operation)));
         }
-        call.output()
-                .list(
-                        operations,
-                        "ID=id",
-                        "STARTED=started_at",
-                        "KIND=kind",
-                        "DATABASE=name",
-                        "TARGET=target",
-                        "STATE=state",
-                        "NOTE=note");
+        call.printList(
+                operations,
+                "ID=id",
+                "STARTED=started_at",
+                "KIND=kind",
+                "DATABASE=name",
+                "TARGET=target",
+                "STATE=state",
+                "NOTE=note");
     }
 
     private static Json name(Json operation) {
-        return operation.get("tenant").isNull()
+        return operation.isNull("tenant")
                 ? Json.NULL
-                : Json.of(operation.get("tenant").text() + "/"
-                        + operation.get("database").text());
+                : Json.of(operation.text("tenant") + "/" + operation.text("database"));
     }
 
     private static Json note(Json operation) {
-        List<String> losses = operation.get("losses").items().stream()
-                .map(loss -> loss.get("kind").text() + " " + loss.get("name").text())
+        List<String> losses = operation.items("losses").stream()
+                .map(loss -> loss.text("kind") + " " + loss.text("name"))
                 .toList();
         return Stream.of(operation.get("error"), operation.get("progress"))
                 .filter(text -> !text.isNull())
@@ -101,25 +97,24 @@ final class OperationCommands {
                 what,
                 running,
                 Watch.despiteOutages(() -> call.api().find(PATH + Api.path(id.text())), running),
-                now -> now.filter(operation -> operation.get("state").text().equals("running"))
+                now -> now.filter(operation -> operation.text("state").equals("running"))
                         .isEmpty());
     }
 
     /** The same, and it fails with the operation's error unless that has succeeded. */
     static Optional<Json> awaitSuccess(Call call, String what, Json accepted) {
         Optional<Json> ended = awaitEnd(call, what, accepted);
-        ended.filter(operation -> !operation.get("state").text().equals("succeeded"))
-                .ifPresent(operation -> {
-                    throw Failure.failed(what + ": " + operation.get("error").text());
-                });
+        ended.filter(operation -> !operation.text("state").equals("succeeded")).ifPresent(operation -> {
+            throw Failure.failed(what + ": " + operation.text("error"));
+        });
         return ended;
     }
 
     /** Returns the sentences about what the operation would lose, each after a space. An earlier release names nothing. */
     static String expectedLosses(Call call, String operation) {
         return call.api().find(Api.query(call.database().path() + "/losses", "operation", operation)).stream()
-                .flatMap(answer -> answer.get("losses").items().stream())
-                .map(loss -> " " + loss.get("message").text())
+                .flatMap(answer -> answer.items("losses").stream())
+                .map(loss -> " " + loss.text("message"))
                 .collect(Collectors.joining());
     }
 
@@ -132,8 +127,6 @@ final class OperationCommands {
     }
 
     static void sayLosses(Call call, Json answer) {
-        answer.get("losses")
-                .items()
-                .forEach(loss -> call.caller().say(loss.get("message").text()));
+        answer.items("losses").forEach(loss -> call.say(loss.text("message")));
     }
 }

@@ -1,23 +1,13 @@
 package io.spg99.client;
 
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
 /** Prints data, in the form that was asked for, and nothing but data. */
-final class Output {
-
-    private final Caller caller;
-    private final PrintStream out;
-    private final String format;
-
-    Output(Caller caller, String format) {
-        this.caller = caller;
-        this.out = caller.out();
-        this.format = format;
-    }
+record Output(Caller caller, String format) {
 
     boolean isTable() {
         return format.equals("table");
@@ -31,7 +21,7 @@ final class Output {
     void list(List<Json> rows, String... columns) {
         if (isTable()) {
             if (!rows.isEmpty()) {
-                out.print(table(rows, columns));
+                caller.out().print(table(rows, columns));
             }
         } else {
             value(Json.list(rows));
@@ -41,11 +31,9 @@ final class Output {
 
     private String table(List<Json> rows, String... columns) {
         List<List<String>> cells = new ArrayList<>();
-        List<String> titles = new ArrayList<>();
-        for (String column : columns) {
-            titles.add(column.substring(0, column.indexOf('=')));
-        }
-        cells.add(titles);
+        cells.add(Stream.of(columns)
+                .map(column -> column.substring(0, column.indexOf('=')))
+                .toList());
         for (Json row : rows) {
             List<String> line = new ArrayList<>();
             for (String column : columns) {
@@ -66,7 +54,7 @@ final class Output {
                     cells.add(List.of(field, Cells.text(field, value)));
                 }
             });
-            out.print(Cells.align(cells, caller.colours()));
+            caller.out().print(Cells.align(cells, caller.colours()));
         } else {
             value(object);
         }
@@ -76,7 +64,7 @@ final class Output {
     /** What has a text of its own, which others read: a DSN, a script. */
     void text(String text, Json object) {
         if (isTable()) {
-            out.print(Cells.plainLines(text.endsWith("\n") ? text : text + "\n"));
+            caller.out().print(Cells.plainLines(text.endsWith("\n") ? text : text + "\n"));
         } else {
             value(object);
         }
@@ -86,20 +74,20 @@ final class Output {
     /** One of a stream of objects, each printed at once: lines, JSON lines, or YAML documents. */
     void next(String line, Json object) {
         switch (format) {
-            case "json" -> out.println(object.line());
-            case "yaml" -> out.print("---\n" + yaml(object));
-            default -> out.println(line);
+            case "json" -> caller.out().println(object.line());
+            case "yaml" -> caller.out().print("---\n" + yaml(object));
+            default -> caller.out().println(line);
         }
         check();
     }
 
     void raw(String text) {
-        out.print(text);
+        caller.out().print(text);
         check();
     }
 
     private void value(Json value) {
-        out.print(format.equals("json") ? value.pretty() + "\n" : yaml(value));
+        caller.out().print(format.equals("json") ? value.pretty() + "\n" : yaml(value));
     }
 
     private static String yaml(Json value) {
@@ -120,7 +108,7 @@ final class Output {
 
     /** Who reads has had enough, as {@code head} does: that is no error, but the end. */
     private void check() {
-        if (out.checkError()) {
+        if (caller.out().checkError()) {
             throw new ReaderGone();
         }
     }

@@ -41,7 +41,7 @@ final class PointCommands {
                 .with("at", Moment.of(call).value());
         call.value("--expires").ifPresent(text -> body.with("expires_at", DatabaseCommands.expiry(call, text)));
         Json point = call.api().post(listPath(call), body);
-        String name = point.get("name").text();
+        String name = point.text("name");
         if (!isReady(point)) {
             OperationCommands.awaitSuccess(call, call.database().toString(), point);
             point = Watch.until(
@@ -54,52 +54,38 @@ final class PointCommands {
                             "the restore point %s was deleted or could not be created; the server's log has the cause"
                                     .formatted(name)));
         }
-        call.caller()
-                .say("Created the restore point. 'spg99 db restore %s --at %s' returns to it."
-                        .formatted(call.database(), name));
-        call.output().one(point);
+        call.say("Created the restore point. 'spg99 db restore %s --at %s' returns to it."
+                .formatted(call.database(), name));
+        call.printOne(point);
     }
 
     private static boolean isReady(Json point) {
-        return point.get("state").text().equals("ready");
+        return point.text("state").equals("ready");
     }
 
     private static void list(Call call) {
-        List<Json> points = call.api().get(listPath(call)).get("items").items();
-        call.output()
-                .list(
-                        points,
-                        "NAME=name",
-                        "STATE=state",
-                        "AT=at",
-                        "LSN=lsn",
-                        "EXPIRES=expires_at",
-                        "STORAGE=stored_bytes");
+        List<Json> points = call.api().get(listPath(call)).items("items");
+        call.printList(
+                points, "NAME=name", "STATE=state", "AT=at", "LSN=lsn", "EXPIRES=expires_at", "STORAGE=stored_bytes");
         if (points.isEmpty()) {
-            call.caller().say("%s has no restore point.".formatted(call.database()));
+            call.say("%s has no restore point.".formatted(call.database()));
         }
     }
 
     private static void set(Call call) {
         String text = call.value("--expires")
                 .orElseThrow(() -> Failure.wrongCall("give --expires with a time, a duration like 30d, or never"));
-        call.output()
-                .one(call.api()
-                        .call(
-                                "PATCH",
-                                path(call),
-                                Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
+        call.printOne(call.api()
+                .call("PATCH", path(call), Json.object().with("expires_at", DatabaseCommands.expiry(call, text))));
     }
 
     private static void delete(Call call) {
         call.confirm("Delete the restore point %s of %s on %s? Its moment is lost once it is outside the history."
-                .formatted(
-                        call.argument(1), call.database(), call.api().server().url()));
+                .formatted(call.argument(1), call.database(), call.serverUrl()));
         Json point = call.api().call("DELETE", path(call), Json.NULL);
-        call.caller()
-                .say("Deleted the restore point %s.".formatted(point.get("name").text()));
+        call.say("Deleted the restore point %s.".formatted(point.text("name")));
         if (!call.output().isTable()) {
-            call.output().one(point);
+            call.printOne(point);
         }
     }
 

@@ -27,9 +27,8 @@ final class Preflight {
     }
 
     private static void checkRights(Api api, Json key, Change change) {
-        if (change.kind() == Kind.CREATE_TENANT && key.get("scope").text().equals("tenant")) {
-            throw api.forbidden("this API key is limited to tenant '%s'"
-                            .formatted(key.get("tenant").text()))
+        if (change.kind() == Kind.CREATE_TENANT && key.text("scope").equals("tenant")) {
+            throw api.forbidden("this API key is limited to tenant '%s'".formatted(key.text("tenant")))
                     .about(change.title());
         }
         require(api, key, change, change.kind().permission);
@@ -42,13 +41,13 @@ final class Preflight {
 
     private static void checkSetting(Api api, Json key, Change change, DatabaseSetting setting) {
         String field = setting.field();
-        String scope = key.get("scope").text();
+        String scope = key.text("scope");
         if (scope.equals("branches") && !setting.is(Trait.FOR_BRANCH_KEYS)) {
             throw api.forbidden("a branch key cannot set " + field).about(change.title());
         }
         boolean exists = change.kind() == Kind.CHANGE_DATABASE;
         if (!exists) {
-            setting.guardAtCreation(change.body().get(field).text())
+            setting.guardAtCreation(change.body().text(field))
                     .ifPresent(guard -> require(api, key, change, guard.permission()));
         }
         boolean onlyLowers =
@@ -60,7 +59,7 @@ final class Preflight {
                         ? api.get(change.path()).get(field)
                         : ApplyCommand.defaults(api).getOrDefault(field, Json.NULL))
                 .text();
-        String after = change.body().get(field).text();
+        String after = change.body().text(field);
         if (onlyLowers && setting.type().isLower(before, after)) {
             throw api.forbidden("this API key can only lower %s: ask the operator to raise it".formatted(field))
                     .about(change.title());
@@ -71,7 +70,7 @@ final class Preflight {
     }
 
     private static void require(Api api, Json key, Change change, String permission) {
-        if (!key.get("permissions").items().contains(Json.of(permission))) {
+        if (!key.items("permissions").contains(Json.of(permission))) {
             throw api.forbidden("this API key lacks a permission: use one with " + permission)
                     .about(change.title());
         }
@@ -94,10 +93,10 @@ final class Preflight {
     /** Objects that are being deleted, or are about to be, still count, because a deletion takes time. */
     private static void checkRoom(Api api, Json usage, String what, String list, long added) {
         long limit = (long) usage.get("limits").get(what).number();
-        long existing = (long) api.get(list + "?limit=1").get("total").number();
+        long existing = (long) api.get(list + "?limit=1").number("total");
         if (added > 0 && existing + added > limit) {
             throw Failure.failed("the plan %s limits %s to %d, but the file needs %d: delete some, or change the plan"
-                    .formatted(usage.get("plan").text(), what, limit, existing + added));
+                    .formatted(usage.text("plan"), what, limit, existing + added));
         }
     }
 

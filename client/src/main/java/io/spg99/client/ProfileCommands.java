@@ -39,7 +39,7 @@ final class ProfileCommands {
         String host = URI.create(url).getHost();
         String name = call.value("--name").or(() -> call.value("--profile")).orElse(host.replaceAll("[\\[\\]:]", ""));
         if (url.startsWith("http://") && !host.matches("localhost|127\\..*|\\[::1]")) {
-            call.caller().say("%s is not encrypted: the key can be read on the network".formatted(url));
+            call.say("%s is not encrypted: the key can be read on the network".formatted(url));
         }
         Optional<Path> ca = call.value("--ca")
                 .map(file ->
@@ -49,8 +49,8 @@ final class ProfileCommands {
         // Check the key before it is saved.
         new Api(server, call.command()).get("/v2/tenants?limit=1");
         Profiles.of(call.caller()).save(name, server);
-        call.caller().say("Logged in. 'spg99 --profile %s …' uses %s.".formatted(name, url));
-        call.output().one(Json.object().with("name", name).with("url", url));
+        call.say("Logged in. 'spg99 --profile %s …' uses %s.".formatted(name, url));
+        call.printOne(Json.object().with("name", name).with("url", url));
     }
 
     private static String keyOrigin(Call call) {
@@ -86,9 +86,9 @@ final class ProfileCommands {
         List<Json> rows = profiles.names().stream()
                 .map(name -> described(name, profiles.get(name)))
                 .toList();
-        call.output().list(rows, "PROFILE=name", "URL=url");
+        call.printList(rows, "PROFILE=name", "URL=url");
         if (rows.isEmpty()) {
-            call.caller().say("No server is saved. 'spg99 login URL' saves one.");
+            call.say("No server is saved. 'spg99 login URL' saves one.");
         }
     }
 
@@ -100,7 +100,7 @@ final class ProfileCommands {
     private static void show(Call call) {
         Optional<String> name = call.optionalArgument(0).or(() -> call.value("--profile"));
         Server server = Server.choose(call.caller(), name);
-        call.output().one(described(name.orElse("-"), server));
+        call.printOne(described(name.orElse("-"), server));
     }
 
     private static void remove(Call call) throws IOException {
@@ -108,8 +108,8 @@ final class ProfileCommands {
         String name = call.optionalArgument(0).or(() -> call.value("--profile")).orElseGet(() -> onlyName(profiles));
         Json gone = described(name, profiles.get(name));
         profiles.remove(name);
-        call.output().one(gone);
-        call.caller().say("Removed. The key itself stays valid until you run 'spg99 key revoke'.");
+        call.printOne(gone);
+        call.say("Removed. The key itself stays valid until you run 'spg99 key revoke'.");
     }
 
     private static String onlyName(Profiles profiles) {

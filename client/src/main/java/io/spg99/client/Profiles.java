@@ -17,16 +17,10 @@ import java.util.regex.Pattern;
  * The servers that the user has logged in to. Each is a file in the format of {@code dev.json} that only the user can
  * read.
  */
-final class Profiles {
+record Profiles(Path directory) {
 
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}");
     private static final String ENDING = ".json";
-
-    private final Path directory;
-
-    private Profiles(Path directory) {
-        this.directory = directory;
-    }
 
     static Profiles of(Caller caller) {
         return new Profiles(caller.settings().resolve("profiles"));

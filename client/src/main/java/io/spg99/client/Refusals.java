@@ -42,7 +42,7 @@ final class Refusals {
         return error.get("details").has("missing")
                 ? error.at("details.missing").text()
                 : MISSING_BY_MESSAGE.getOrDefault(
-                        error.get("message").text().replaceFirst("(?s)( in this tenant)?:.*", ""), "");
+                        error.text("message").replaceFirst("(?s)( in this tenant)?:.*", ""), "");
     }
 
     /** Released servers do not send {@code details.unknown}, so their message decides. */
@@ -50,7 +50,7 @@ final class Refusals {
         Json error = answer.json();
         return error.at("details.unknown").isTrue()
                 ? error.at("details.field").text().equals(field)
-                : error.get("message").text().startsWith("unknown field \"" + field);
+                : error.text("message").startsWith("unknown field \"" + field);
     }
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */

@@ -22,10 +22,10 @@ final class RepeatedBranch {
     }
 
     private static boolean isChanging(Json database) {
-        String state = database.get("state").text();
+        String state = database.text("state");
         return state.equals("deleting")
-                || database.get("restoring").isTrue()
-                || (state.equals("creating") && !database.get("parent").isNull());
+                || database.isTrue("restoring")
+                || (state.equals("creating") && !database.isNull("parent"));
     }
 
     /**

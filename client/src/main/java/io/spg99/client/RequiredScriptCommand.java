@@ -31,20 +31,18 @@ final class RequiredScriptCommand {
         String summary = "%s requires %s script for the branches of its branch keys."
                 .formatted(name, sql.isNull() ? "no" : "this");
         List<String> outdated =
-                answer.get("outdated_branches").items().stream().map(Json::text).toList();
+                answer.items("outdated_branches").stream().map(Json::text).toList();
         if (!outdated.isEmpty()) {
-            call.caller()
-                    .say(
-                            "These branches lack the script, and accept only the tenant's password until they are reset: %s."
-                                    .formatted(Cells.some(outdated)));
+            call.say("These branches lack the script, and accept only the tenant's password until they are reset: %s."
+                    .formatted(Cells.some(outdated)));
         }
         if (!call.output().isTable()) {
-            call.output().one(answer);
+            call.printOne(answer);
         } else if (call.has("--file") || call.has("--remove")) {
             call.output().raw(summary + "\n");
         } else {
             // Standard output has only the script, so that it can be saved in a file.
-            call.caller().say(summary);
+            call.say(summary);
             call.output().raw(sql.isNull() ? "" : sql.text());
         }
     }

@@ -62,7 +62,7 @@ final class RestoreCommands {
         if (call.has("--undo")) {
             Json last = lastRestore(call);
             String target = "to its state before the %s of %s"
-                    .formatted(last.get("kind").text(), new Moment(Cells.text("at", last.get("at"))));
+                    .formatted(last.text("kind"), new Moment(Cells.text("at", last.get("at"))));
             replace(call, database, Kind.RESTORE, at -> target, Json.object().with("at", last.get("undo_lsn")));
         } else {
             Moment moment = Moment.of(call);
@@ -79,16 +79,15 @@ final class RestoreCommands {
         DatabaseName name = call.database();
         List<Json> restores = call.api()
                 .get(Api.query(name.path() + "/history", "limit", "1"))
-                .get("restores")
-                .items();
+                .items("restores");
         if (restores.isEmpty()) {
             throw Failure.failed("the history of %s has no restore or reset to undo".formatted(name));
         }
         Json last = restores.getFirst();
-        if (last.get("undo_lsn").isNull()) {
+        if (last.isNull("undo_lsn")) {
             throw Failure.failed(
                     "the state before the last %s is not in the history: 'spg99 db history %s' shows what is"
-                            .formatted(last.get("kind").text(), name));
+                            .formatted(last.text("kind"), name));
         }
         return last;
     }
@@ -96,12 +95,11 @@ final class RestoreCommands {
     private static void reset(Call call) {
         DatabaseName name = call.database();
         Json database = read(call);
-        if (database.get("parent").isNull()) {
+        if (database.isNull("parent")) {
             throw Failure.failed("%s is not a branch: 'spg99 db restore %s --at MOMENT' returns it to its own past"
                     .formatted(name, name));
         }
-        DatabaseName parent =
-                new DatabaseName(name.tenant(), database.get("parent").text());
+        DatabaseName parent = new DatabaseName(name.tenant(), database.text("parent"));
         if (isDeleted(call, parent, database.get("parent_id"))) {
             throw Failure.failed(
                     "%s cannot be reset, because its parent %s was deleted: 'spg99 db undelete' brings it back if it is still kept"
@@ -132,14 +130,14 @@ final class RestoreCommands {
         DatabaseName name = call.database();
         String build = call.value("--postgres-build").orElseThrow();
         Json before = read(call);
-        if (!before.get("postgres_build").text().equals(build)) {
+        if (!before.text("postgres_build").equals(build)) {
             OperationCommands.askBeforeLosses(call, "build_change", "Move %s to the build %s?".formatted(name, build));
         }
         Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
-        if (after.get("restoring").isTrue()) {
+        if (after.isTrue("restoring")) {
             after = await(call, name, before, after);
         }
-        call.caller().say("%s runs on the PostgreSQL build %s.".formatted(name, build));
+        call.say("%s runs on the PostgreSQL build %s.".formatted(name, build));
         OperationCommands.sayLosses(call, after);
         DatabaseSummary.print(call.output(), after);
     }
@@ -173,19 +171,18 @@ final class RestoreCommands {
                 ? ""
                 : OperationCommands.expectedLosses(call, kind.name().toLowerCase(Locale.ROOT));
         call.confirm("%s %s on %s %s? Its open transactions can fail.%s %s %s"
-                .formatted(
-                        kind.verb, name, call.api().server().url(), target.apply(Json.NULL), losses, kind.roles, undo));
+                .formatted(kind.verb, name, call.serverUrl(), target.apply(Json.NULL), losses, kind.roles, undo));
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, name, before, accepted);
-        call.caller().say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
+        call.say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
         OperationCommands.sayLosses(call, after);
-        BroughtBack.sentences(after).forEach(call.caller()::say);
+        BroughtBack.sentences(after).forEach(call::say);
         DatabaseSummary.print(
                 call.output(), after.with("at", accepted.get("at")).with("at_lsn", accepted.get("at_lsn")));
     }
 
     private static String howToUndo(DatabaseName name, Json database) {
-        String retention = database.get(HistoryRetention.FIELD).text();
+        String retention = database.text(HistoryRetention.FIELD);
         boolean isShorter = Durations.parse(retention)
                 .filter(time -> time.compareTo(UNDO_TIME) < 0)
                 .isPresent();
@@ -216,7 +213,7 @@ final class RestoreCommands {
         if (!now.get("id").equals(before.get("id"))) {
             throw Failure.failed(name + " was deleted during the wait");
         }
-        if (now.get("restoring").isTrue()) {
+        if (now.isTrue("restoring")) {
             return false;
         }
         if (now.get("timeline_id").equals(before.get("timeline_id"))) {

@@ -10,7 +10,7 @@ final class RoomText {
         if (room.isNull()) {
             return "";
         }
-        if (room.get("compute_nodes").number() == 0) {
+        if (room.number("compute_nodes") == 0) {
             return "\nNo compute node takes databases.\n";
         }
         return "\n" + left(room) + waiting(room) + "\n" + survival(room) + "\n";
@@ -19,23 +19,23 @@ final class RoomText {
     private static String left(Json room) {
         return "Room left for databases: %s of %s%s."
                 .formatted(
-                        Cells.bytes(room.get("left_bytes").number()),
-                        Cells.bytes(room.get("size_bytes").number()),
-                        room.get("unmeasured_nodes").number() == 0 ? "" : ", on the nodes that report their size");
+                        Cells.bytes(room.number("left_bytes")),
+                        Cells.bytes(room.number("size_bytes")),
+                        room.number("unmeasured_nodes") == 0 ? "" : ", on the nodes that report their size");
     }
 
     private static String waiting(Json room) {
-        long wakes = (long) room.get("waiting_wakes").number();
+        long wakes = (long) room.number("waiting_wakes");
         return wakes == 0 ? "" : " %d %s for room.".formatted(wakes, wakes == 1 ? "wake waits" : "wakes wait");
     }
 
     private static String survival(Json room) {
         String loss = "survive the loss of its largest node, " + Cells.text("name", room.get("largest_node"));
-        return switch (room.get("survives_largest_node").text()) {
+        return switch (room.text("survives_largest_node")) {
             case "yes" -> "The cluster would %s.".formatted(loss);
             case "no" ->
                 "The cluster would not %s: the others lack %s."
-                        .formatted(loss, Cells.bytes(room.get("missing_bytes").number()));
+                        .formatted(loss, Cells.bytes(room.number("missing_bytes")));
             case "single_node" -> "Only one compute node takes databases, so no other could take over.";
             default ->
                 "It is unknown whether the cluster would survive the loss of its largest node, because a node"

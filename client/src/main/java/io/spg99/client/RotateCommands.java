@@ -50,14 +50,14 @@ final class RotateCommands {
     }
 
     private static void masterKey(Call call) {
-        String old = call.api().get(PATH).get("master_key").get("fingerprint").text();
+        String old = call.api().get(PATH).get("master_key").text("fingerprint");
         Json done = complete(call, PATH + "/master-key", Json.object().with("replaces", old));
         call.output()
                 .text(
                         "The master key is now %s."
                                 .formatted(shortened(done.get("master_key").get("fingerprint"))),
                         done);
-        call.caller().say(SAVE_KEYS);
+        call.say(SAVE_KEYS);
     }
 
     private static void ca(Call call) throws IOException {
@@ -67,7 +67,7 @@ final class RotateCommands {
         }
         if (steps.size() > 1) {
             call.confirm("Replace the CA of %s at once? Clients that verify it fail until they have the new one."
-                    .formatted(call.api().server().url()));
+                    .formatted(call.serverUrl()));
         }
         Json state = Json.NULL;
         for (String step : steps) {
@@ -82,7 +82,7 @@ final class RotateCommands {
         }
         call.output().text(caSummary(state), state);
         if (steps.contains("finish")) {
-            call.caller().say(SAVE_KEYS);
+            call.say(SAVE_KEYS);
         }
     }
 
@@ -142,41 +142,40 @@ final class RotateCommands {
                 throw Failure.waitedInVain("the rotation is not complete, and the same command continues it: "
                         + String.join("; ", reasons));
             }
-            reasons.stream().filter(said::add).forEach(reason -> call.caller().say("Waiting: " + reason));
+            reasons.stream().filter(said::add).forEach(reason -> call.say("Waiting: " + reason));
             LockSupport.parkNanos(PAUSE.toNanos());
         }
     }
 
     private static List<String> reasons(Json state) {
-        return state.get("waiting_for").items().stream()
-                .map(wait -> wait.get("reason").text())
+        return state.items("waiting_for").stream()
+                .map(wait -> wait.text("reason"))
                 .toList();
     }
 
     private static void status(Call call) {
         Json state = call.api().get(PATH);
         if (!call.output().isTable()) {
-            call.output().one(state);
+            call.printOne(state);
             return;
         }
-        List<Json> rows = state.get("nodes").items().stream()
+        List<Json> rows = state.items("nodes").stream()
                 .map(node -> node.with("master_keys", shortenedAll(node.get("master_keys")))
                         .with("trusted_cas", shortenedAll(node.get("trusted_cas")))
                         .with("issuers", shortenedAll(node.get("issuers"))))
                 .toList();
-        call.output()
-                .list(rows, "NODE=name", "MASTER KEYS=master_keys", "TRUSTED CAS=trusted_cas", "ISSUED BY=issuers");
-        if (!state.get("master_key").get("new_fingerprint").isNull()) {
-            call.caller().say("The master key is being rotated: run 'spg99 rotate master-key' to finish.");
+        call.printList(rows, "NODE=name", "MASTER KEYS=master_keys", "TRUSTED CAS=trusted_cas", "ISSUED BY=issuers");
+        if (!state.get("master_key").isNull("new_fingerprint")) {
+            call.say("The master key is being rotated: run 'spg99 rotate master-key' to finish.");
         }
-        call.caller().say(caSummary(state));
-        reasons(state).forEach(call.caller()::say);
+        call.say(caSummary(state));
+        reasons(state).forEach(call::say);
     }
 
     private static String caSummary(Json state) {
         String ca = shortened(state.get("ca").get("fingerprint"));
-        String step = state.get("next_ca_step").text();
-        if (state.get("ca").get("new_fingerprint").isNull()) {
+        String step = state.text("next_ca_step");
+        if (state.get("ca").isNull("new_fingerprint")) {
             return "The CA is %s, and no other is trusted.".formatted(ca);
         }
         return "The CA %s is replacing %s. Next: %sspg99 rotate ca %s"

@@ -126,12 +126,12 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
         } catch (IOException | Failure e) {
             throw Failure.failed("%s cannot be read: %s".formatted(file, e.getMessage()));
         }
-        if (json.get("api_url").text().isEmpty()) {
+        if (json.text("api_url").isEmpty()) {
             throw Failure.failed("%s lacks the server's address (api_url)".formatted(file));
         }
         return new Server(
-                checked(json.get("api_url").text()),
-                key(json.get("api_key").text(), "api_key of " + file),
+                checked(json.text("api_url")),
+                key(json.text("api_key"), "api_key of " + file),
                 path(json, "gateway_ca"),
                 path(json, "api_ca"),
                 file.toString(),
@@ -139,9 +139,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
     }
 
     private static Optional<Path> path(Json json, String field) {
-        return Optional.of(json.get(field).text())
-                .filter(path -> !path.isEmpty())
-                .map(Path::of);
+        return Optional.of(json.text(field)).filter(path -> !path.isEmpty()).map(Path::of);
     }
 
     /** An address as people type it, made complete. */

@@ -28,13 +28,8 @@ final class ServerCommands {
                                 "Print the address of the web Console.",
                                 call -> call.output()
                                         .text(
-                                                call.api().server().url() + "/",
-                                                Json.object()
-                                                        .with(
-                                                                "console_url",
-                                                                call.api()
-                                                                                .server()
-                                                                                .url() + "/")))
+                                                call.serverUrl() + "/",
+                                                Json.object().with("console_url", call.serverUrl() + "/")))
                         .examples(""),
                 Command.of("usage", "", "Show the usage by tenant and database.", ServerCommands::usage)
                         .option(
@@ -51,49 +46,47 @@ final class ServerCommands {
         Json health = call.has("--wait")
                 ? Watch.until(
                                 call,
-                                call.api().server().url(),
+                                call.serverUrl(),
                                 Json.NULL,
                                 () -> reachable(call),
-                                found -> found.map(json -> json.get("ready").isTrue())
-                                        .orElse(false))
+                                found -> found.map(json -> json.isTrue("ready")).orElse(false))
                         .orElseThrow()
                 : health(call);
         if (call.output().isTable()) {
             List<Json> roles = new ArrayList<>();
             health.get("roles").fields().forEach((role, state) -> roles.add(state.with("role", role)));
-            call.output().list(roles, "ROLE=role", "LIVE=live", "READY=ready", "DETAIL=detail");
+            call.printList(roles, "ROLE=role", "LIVE=live", "READY=ready", "DETAIL=detail");
             call.output().raw(RoomText.of(health.get("room")));
             if (health.has("backup_copy_age_seconds")) {
-                long minutes = (long) health.get("backup_copy_age_seconds").number() / 60;
+                long minutes = (long) health.number("backup_copy_age_seconds") / 60;
                 call.output()
                         .raw("%nThe last good copy of the bucket is %d h %d min old.%n"
                                 .formatted(minutes / 60, minutes % 60));
             }
-            health.get("problems").items().forEach(problem -> call.output().raw(describe(problem)));
+            health.items("problems").forEach(problem -> call.output().raw(describe(problem)));
         } else {
-            call.output().one(health.with("url", call.api().server().url()));
+            call.printOne(health.with("url", call.serverUrl()));
         }
-        boolean ready = health.get("ready").isTrue();
+        boolean ready = health.isTrue("ready");
         if (!ready) {
-            throw Failure.failed(call.api().server().url() + " is not ready");
+            throw Failure.failed(call.serverUrl() + " is not ready");
         }
-        int problems = health.get("problems").items().size();
-        call.caller()
-                .say(call.api().server().url()
-                        + (problems == 0
-                                ? " is ready."
-                                : " is degraded: it works, but has %d problem%s."
-                                        .formatted(problems, problems == 1 ? "" : "s")));
+        int problems = health.items("problems").size();
+        call.say(call.serverUrl()
+                + (problems == 0
+                        ? " is ready."
+                        : " is degraded: it works, but has %d problem%s."
+                                .formatted(problems, problems == 1 ? "" : "s")));
     }
 
     /** The texts are too long for the columns of a table. */
     private static String describe(Json problem) {
         return "%nProblem (%s, since %s): %s%n  What to do: %s%n"
                 .formatted(
-                        Cells.plain(problem.get("kind").text()),
+                        Cells.plain(problem.text("kind")),
                         Cells.text("at", problem.get("since")),
-                        Cells.plain(problem.get("message").text()),
-                        Cells.plain(problem.get("fix").text()));
+                        Cells.plain(problem.text("message")),
+                        Cells.plain(problem.text("fix")));
     }
 
     private static Optional<Json> reachable(Call call) {
@@ -119,26 +112,23 @@ final class ServerCommands {
         String to = call.value("--to").map(text -> Times.past("--to", text)).orElse("");
         Json usage = call.api().get(Api.query("/v2/account/usage", "from", from, "to", to, "limit", "500"));
         if (!call.output().isTable()) {
-            call.output().one(usage);
+            call.printOne(usage);
             return;
         }
-        List<Json> rows = new ArrayList<>(usage.get("databases").items());
+        List<Json> rows = new ArrayList<>(usage.items("databases"));
         rows.add(usage.with("tenant", "all").with("name", ""));
-        call.output()
-                .list(
-                        rows.stream().map(ServerCommands::rounded).toList(),
-                        "TENANT=tenant",
-                        "NAME=name",
-                        "CU HOURS=cu_hours",
-                        "SIZE=storage_bytes",
-                        "EGRESS=egress_bytes",
-                        "DELETED=deleted_at");
+        call.printList(
+                rows.stream().map(ServerCommands::rounded).toList(),
+                "TENANT=tenant",
+                "NAME=name",
+                "CU HOURS=cu_hours",
+                "SIZE=storage_bytes",
+                "EGRESS=egress_bytes",
+                "DELETED=deleted_at");
     }
 
     private static Json rounded(Json row) {
-        return row.with(
-                "cu_hours",
-                String.format(Locale.ROOT, "%.2f", row.get("cu_hours").number()));
+        return row.with("cu_hours", String.format(Locale.ROOT, "%.2f", row.number("cu_hours")));
     }
 
     /** Prints the response body, also that of an error. */

@@ -47,7 +47,7 @@ final class SettingsChange {
         // A limit that already follows the size needs no reset.
         sent.entrySet().removeIf(entry -> entry.getValue().equals(SettingValues.RESET) && isDefault(entry.getKey()));
         this.wantedSize = Optional.ofNullable(sent.get("size")).map(Json::text);
-        if (staysAutoscaled() && wantedSize.equals(Optional.of(found.get("size").text()))) {
+        if (staysAutoscaled() && wantedSize.equals(Optional.of(found.text("size")))) {
             // Sending it would undo what the autoscaler has done since.
             sent.remove("size");
         }
@@ -76,8 +76,7 @@ final class SettingsChange {
     String description() {
         List<String> words = new ArrayList<>();
         result().forEach((field, value) -> {
-            if (sent.containsKey(field)
-                    || (autoscale && !value.equals(found.get(field).text()))) {
+            if (sent.containsKey(field) || (autoscale && !value.equals(found.text(field)))) {
                 words.add(field + " " + SettingValues.shown(field, value));
             }
         });
@@ -115,11 +114,11 @@ final class SettingsChange {
     }
 
     private String before(String field, String wanted) {
-        String stored = found.get(field).text();
+        String stored = found.text(field);
         if (field.equals("size") && sent.containsKey(field)) {
             // The stored size may be right while the database has another profile.
-            boolean failed = found.get("scale_state").text().equals("FAILED");
-            String actual = failed ? found.get("current_profile").text() : target();
+            boolean failed = found.text("scale_state").equals("FAILED");
+            String actual = failed ? found.text("current_profile") : target();
             return actual.equals(wanted) ? stored : actual;
         }
         return isDefault(field) && sent.containsKey(field) && stored.equals(wanted) ? "default" : stored;
@@ -159,7 +158,7 @@ final class SettingsChange {
             return size;
         }
         if (staysAutoscaled()) {
-            return found.get("size").text();
+            return found.text("size");
         }
         if (target().compareTo(highest) > 0 && !sent.containsKey("max_profile")) {
             throw Failure.failed(
@@ -187,7 +186,7 @@ final class SettingsChange {
     }
 
     private boolean staysAutoscaled() {
-        return autoscale && found.get("autoscale").isTrue();
+        return autoscale && found.isTrue("autoscale");
     }
 
     private String target() {

@@ -32,13 +32,11 @@ final class TableRestoreCommand {
         call.value("--as").ifPresent(name -> body.with("as", name));
         String path = call.database().path() + "/table-restores";
         Json begun = call.api().post(path, body);
-        call.caller()
-                .say("Restoring %s as of %s from the temporary branch %s. Ctrl-C ends only the wait."
-                        .formatted(table, moment, begun.get("branch").text()));
-        Json ended = await(call, path + Api.path(begun.get("id").text()), begun);
-        if (ended.get("result").isNull()) {
-            throw Failure.failed(
-                    Refusals.reworded(call.command(), ended.get("error").text()));
+        call.say("Restoring %s as of %s from the temporary branch %s. Ctrl-C ends only the wait."
+                .formatted(table, moment, begun.text("branch")));
+        Json ended = await(call, path + Api.path(begun.text("id")), begun);
+        if (ended.isNull("result")) {
+            throw Failure.failed(Refusals.reworded(call.command(), ended.text("error")));
         }
         print(call, ended.get("result"));
     }
@@ -49,20 +47,20 @@ final class TableRestoreCommand {
                         "the restore",
                         begun,
                         Watch.despiteOutages(() -> Optional.of(call.api().get(path)), begun),
-                        now -> !now.orElseThrow().get("state").text().equals("running"))
+                        now -> !now.orElseThrow().text("state").equals("running"))
                 .orElseThrow();
     }
 
     private static void print(Call call, Json result) {
         if (!call.output().isTable()) {
-            call.output().one(result);
+            call.printOne(result);
             return;
         }
-        call.output().one(Json.object().with("table", result.get("table")).with("rows", result.get("rows")));
-        List<Json> leftOut = result.get("left_out").items();
+        call.printOne(Json.object().with("table", result.get("table")).with("rows", result.get("rows")));
+        List<Json> leftOut = result.items("left_out");
         if (!leftOut.isEmpty()) {
             call.output().raw("\n");
-            call.output().list(leftOut, "LEFT OUT=kind", "NAME=name", "DETAIL=detail");
+            call.printList(leftOut, "LEFT OUT=kind", "NAME=name", "DETAIL=detail");
         }
     }
 }

@@ -24,7 +24,7 @@ final class TenantCommands {
                                 "tenant show",
                                 "TENANT",
                                 "Show a tenant, without its password.",
-                                call -> call.output().one(call.api().get(path(call))))
+                                call -> call.printOne(call.api().get(path(call))))
                         .examples("acme"),
                 Command.of("tenant delete", "TENANT", "Delete a tenant.", TenantCommands::delete)
                         .option("--cascade", "Also delete all its databases.")
@@ -35,7 +35,7 @@ final class TenantCommands {
                                 "tenant credentials",
                                 "TENANT",
                                 "Show a tenant's user, password and DSN template.",
-                                call -> call.output().one(call.api().get(path(call) + "/credentials")))
+                                call -> call.printOne(call.api().get(path(call) + "/credentials")))
                         .examples("acme"),
                 Command.of("tenant rotate", "TENANT", "Give a tenant a new password.", TenantCommands::rotate)
                         .option("-y, --yes", "Do not ask for confirmation.")
@@ -48,10 +48,9 @@ final class TenantCommands {
 
     private static void list(Call call) {
         List<Json> tenants = call.api().all("/v2/tenants");
-        call.output().list(tenants, "TENANT=name", "USER=pg_user", "STATE=state", "CREATED=created_at");
+        call.printList(tenants, "TENANT=name", "USER=pg_user", "STATE=state", "CREATED=created_at");
         if (tenants.isEmpty()) {
-            call.caller()
-                    .say("No tenant on " + call.api().server().url() + ". 'spg99 tenant create TENANT' creates one.");
+            call.say("No tenant on " + call.serverUrl() + ". 'spg99 tenant create TENANT' creates one.");
         }
     }
 
@@ -63,10 +62,9 @@ final class TenantCommands {
     private static void create(Call call) {
         String name = call.argument(0);
         Json made = call.api().post("/v2/tenants", Json.object().with("name", name));
-        call.output().one(withoutSecrets(made));
-        call.caller()
-                .say("'spg99 tenant credentials %s' shows its password. 'spg99 db create %s/DB' creates a database."
-                        .formatted(name, name));
+        call.printOne(withoutSecrets(made));
+        call.say("'spg99 tenant credentials %s' shows its password. 'spg99 db create %s/DB' creates a database."
+                .formatted(name, name));
     }
 
     private static void delete(Call call) {
@@ -80,13 +78,13 @@ final class TenantCommands {
                 .formatted(
                         call.argument(0),
                         cascade.isEmpty() ? "" : " with all of its databases",
-                        call.api().server().url(),
+                        call.serverUrl(),
                         purge.isEmpty() ? "" : ", and remove all its data for good"));
         List<Json> databases =
                 cascade.isEmpty() || tenant.isNull() ? List.of() : call.api().all(path(call) + "/dbs");
         String path = tenant.isNull() ? path(call) : pathById(tenant);
         Json deleted = call.api().call("DELETE", Api.query(path, "cascade", cascade, "purge", purge), Json.NULL);
-        call.output().one(call.output().isTable() ? withoutSecrets(Json.parse(deleted.line())) : deleted);
+        call.printOne(call.output().isTable() ? withoutSecrets(Json.parse(deleted.line())) : deleted);
         FollowCommands.sayWhatRemains(call, databases);
         if (purge.isEmpty() && !databases.isEmpty()) {
             KeptDatabases.sayHowLong(call, deleted);
@@ -95,14 +93,14 @@ final class TenantCommands {
 
     /** See {@link DeletionCommands#pathById}. */
     static String pathById(Json tenant) {
-        return Api.path("v2", "tenants", tenant.get("id").text());
+        return Api.path("v2", "tenants", tenant.text("id"));
     }
 
     private static void rotate(Call call) {
         call.api().get(path(call));
         call.confirm("Give tenant %s on %s a new password? New connections with the old one are refused."
-                .formatted(call.argument(0), call.api().server().url()));
-        call.output().one(withoutSecrets(call.api().post(path(call) + "/credentials/rotate", Json.NULL)));
-        call.caller().say("'spg99 tenant credentials %s' shows the new password.".formatted(call.argument(0)));
+                .formatted(call.argument(0), call.serverUrl()));
+        call.printOne(withoutSecrets(call.api().post(path(call) + "/credentials/rotate", Json.NULL)));
+        call.say("'spg99 tenant credentials %s' shows the new password.".formatted(call.argument(0)));
     }
 }

@@ -30,23 +30,20 @@ final class TimelineCommands {
 
     private static void list(Call call) {
         Json unknown = call.api().get("/v2/timelines/unknown");
-        List<Json> items = unknown.get("items").items();
-        call.output()
-                .list(
-                        items,
-                        "ID=id",
-                        "TENANT=tenant",
-                        "DATABASE=database",
-                        "LAST COMMIT=last_commit_at",
-                        "STORAGE=storage_bytes",
-                        "PROBLEM=problem");
+        List<Json> items = unknown.items("items");
+        call.printList(
+                items,
+                "ID=id",
+                "TENANT=tenant",
+                "DATABASE=database",
+                "LAST COMMIT=last_commit_at",
+                "STORAGE=storage_bytes",
+                "PROBLEM=problem");
         call.caller().out().flush();
         if (items.isEmpty()) {
-            call.caller().say("The bucket has no unknown timeline.");
-        } else if (unknown.get("total").number() > items.size()) {
-            call.caller()
-                    .say("These are the first %d of %s."
-                            .formatted(items.size(), unknown.get("total").text()));
+            call.say("The bucket has no unknown timeline.");
+        } else if (unknown.number("total") > items.size()) {
+            call.say("These are the first %d of %s.".formatted(items.size(), unknown.text("total")));
         }
     }
 
@@ -58,14 +55,14 @@ final class TimelineCommands {
         made.fields().keySet().removeAll(BranchCommands.LOGIN_FIELDS);
         Json database =
                 BranchCommands.isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
-        call.caller().say("Created %s. Check its data, and then run 'spg99 timelines delete %s'.".formatted(name, id));
+        call.say("Created %s. Check its data, and then run 'spg99 timelines delete %s'.".formatted(name, id));
         DatabaseSummary.print(call.output(), database);
     }
 
     private static void delete(Call call) {
         String id = call.argument(0);
         call.confirm("Delete the timeline %s on %s? This cannot be undone. A database that has adopted it stays."
-                .formatted(id, call.api().server().url()));
-        call.output().one(call.api().call("DELETE", Api.path("v2", "timelines", id), Json.NULL));
+                .formatted(id, call.serverUrl()));
+        call.printOne(call.api().call("DELETE", Api.path("v2", "timelines", id), Json.NULL));
     }
 }

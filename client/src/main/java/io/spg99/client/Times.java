@@ -19,8 +19,10 @@ import java.util.regex.Pattern;
  * Reads points in time as people type them. The year comes first, because 01/02/2026 has two meanings. A date means the
  * start of that day, and a time of day means today. A time without a zone is in UTC, as are all times that the commands
  * print.
+ *
+ * @param local the zone that the word {@code local} stands for
  */
-final class Times {
+record Times(Instant now, ZoneId local) {
 
     static final String RULE = "must be a date like 2026-11-22, a time like '2026-11-22 09:00' (UTC)";
 
@@ -33,15 +35,6 @@ final class Times {
 
     /** A date without hyphens, which would otherwise be read as a number of seconds. */
     private static final Pattern COMPACT = Pattern.compile("^(20\\d\\d)(\\d\\d)(\\d\\d)$");
-
-    private final Instant now;
-    private final ZoneId local;
-
-    /** @param local the zone that the word {@code local} stands for */
-    Times(Instant now, ZoneId local) {
-        this.now = now;
-        this.local = local;
-    }
 
     /** Counts from {@code now}, in this machine's zone. */
     static Times from(Instant now) {

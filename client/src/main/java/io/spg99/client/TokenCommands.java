@@ -27,10 +27,8 @@ final class TokenCommands {
                         Json.list(Stream.of(words.split("[, ]+")).map(Json::of).toList())));
         call.value("--valid").ifPresent(text -> body.with("expires_at", Times.future("--valid", text)));
         Json made = call.api().post("/v2/nodes/tokens", body);
-        call.output().text(made.get("token").text(), made);
-        call.caller()
-                .say("The token is valid for one node (%s) until %s. It is not shown again."
-                        .formatted(
-                                made.get("roles").text(), made.get("expires_at").text()));
+        call.output().text(made.text("token"), made);
+        call.say("The token is valid for one node (%s) until %s. It is not shown again."
+                .formatted(made.text("roles"), made.text("expires_at")));
     }
 }

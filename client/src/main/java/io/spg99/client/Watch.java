@@ -58,18 +58,13 @@ final class Watch {
                         accepted,
                         () -> call.api().find(name.path()),
                         database -> database.map(now -> {
-                                    if (now.get("state").text().equals("error")) {
-                                        throw Failure.failed("%s failed to start: %s"
-                                                .formatted(
-                                                        name,
-                                                        now.get("last_error").text()));
+                                    if (now.text("state").equals("error")) {
+                                        throw Failure.failed(
+                                                "%s failed to start: %s".formatted(name, now.text("last_error")));
                                     }
-                                    if (now.get("scale_state").text().equals("FAILED")) {
+                                    if (now.text("scale_state").equals("FAILED")) {
                                         throw Failure.failed("%s could not change its size: %s"
-                                                .formatted(
-                                                        name,
-                                                        now.get("scale_failure_reason")
-                                                                .text()));
+                                                .formatted(name, now.text("scale_failure_reason")));
                                     }
                                     return done.test(now);
                                 })
@@ -79,11 +74,10 @@ final class Watch {
 
     /** The server still knows the reason if it has deleted a branch because its creation failed. */
     private static Failure deleted(Call call, DatabaseName name, Json database) {
-        Api.Answer answer = call.api()
-                .send("GET", name.listPath() + "/" + database.get("id").text(), "");
+        Api.Answer answer = call.api().send("GET", name.listPath() + "/" + database.text("id"), "");
         return Failure.failed(
                 Refusals.missing(answer).equals("failed_branch")
-                        ? answer.json().get("message").text()
+                        ? answer.json().text("message")
                         : name + " was deleted during the wait");
     }
 
@@ -125,7 +119,7 @@ final class Watch {
             Optional<Json> now = look.now();
             String state = now.map(Watch::state).orElse("gone");
             if (call.has("--watch") && !state.equals(before)) {
-                call.caller().say("%s: %s -> %s".formatted(what, before, state));
+                call.say("%s: %s -> %s".formatted(what, before, state));
             }
             before = state;
             if (done.test(now)) {
@@ -151,10 +145,8 @@ final class Watch {
     }
 
     private static String state(Json object) {
-        String scale = object.get("scale_state").text();
-        String state = object.get("restoring").isTrue()
-                ? "restoring"
-                : object.get("state").text();
+        String scale = object.text("scale_state");
+        String state = object.isTrue("restoring") ? "restoring" : object.text("state");
         return scale.isEmpty() || scale.equals("STEADY") ? state : state + ", " + scale;
     }
 

@@ -478,4 +478,17 @@ class CommandsTest {
         assertEquals(List.of("L1", "L2", "L3", "L4", "L5"), complete("db", "scale", "acme/shop", ""));
         assertEquals(List.of("bash"), complete("completion", "b"));
     }
+
+    @Test
+    void theDetailsOfAnErrorDecideWhateverItsMessageSays() {
+        Api.Answer missing = new Api.Answer(404, "{\"message\":\"reworded\",\"details\":{\"missing\":\"tenant\"}}");
+        platform.answers.put("/v2/tenants/acne/dbs", missing);
+        assertRefused(Failure.FAILED, "there is no tenant 'acne'", "db", "create", "acne/x");
+
+        Api.Answer unknown = new Api.Answer(400, "{\"details\":{\"field\":\"locale\",\"unknown\":true}}");
+        Api.Answer invalid = new Api.Answer(400, "{\"details\":{\"field\":\"locale\"}}");
+        assertTrue(Refusals.isUnknownField(unknown, "locale"));
+        assertFalse(Refusals.isUnknownField(unknown, "import"));
+        assertFalse(Refusals.isUnknownField(invalid, "locale"));
+    }
 }

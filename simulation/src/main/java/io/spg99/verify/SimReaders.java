@@ -14,24 +14,8 @@ import java.util.List;
 import java.util.Optional;
 
 /** Stands in for replicas and replication slots, which take holds and then read what those must keep. */
-final class SimReaders {
-
-    private final SimBucket bucket;
-    private final Scheduler scheduler;
-    private final SimTasks tasks;
-    private final Clock clock;
-    private final HistoryRules rules;
-    private final Coverage coverage;
-
-    SimReaders(
-            SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock clock, HistoryRules rules, Coverage coverage) {
-        this.bucket = bucket;
-        this.scheduler = scheduler;
-        this.tasks = tasks;
-        this.clock = clock;
-        this.rules = rules;
-        this.coverage = coverage;
-    }
+record SimReaders(
+        SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock clock, HistoryRules rules, Coverage coverage) {
 
     /** A replica holds any snapshot, also one that a collector is about to delete, and outlives generations. */
     void startReplica(SimTimeline timeline) {

@@ -32,25 +32,11 @@ import java.util.TreeMap;
  * Stands in for PostgreSQL in a redo worker and in a seal. A page is a file of one block in a layer of its own, which
  * holds a number. A page that is zero is in the base image.
  */
-final class SimRedo {
+record SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock clock, HistoryRules rules) {
 
     static final String IMAGE = "image";
 
     private static final int BLOCK = 8192;
-
-    private final SimBucket bucket;
-    private final Scheduler scheduler;
-    private final SimTasks tasks;
-    private final Clock clock;
-    private final HistoryRules rules;
-
-    SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock clock, HistoryRules rules) {
-        this.bucket = bucket;
-        this.scheduler = scheduler;
-        this.tasks = tasks;
-        this.clock = clock;
-        this.rules = rules;
-    }
 
     WalArchive archive(TimelineId timeline) {
         return new WalArchive(bucket, timeline, SEGMENT, 1);

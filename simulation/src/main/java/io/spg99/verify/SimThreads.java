@@ -5,17 +5,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The threads of one instance. */
-final class SimThreads implements Threads {
-
-    private final Scheduler scheduler;
-    private final Instance instance;
-    private final IntSupplier tag;
-
-    SimThreads(Scheduler scheduler, Instance instance, IntSupplier tag) {
-        this.scheduler = scheduler;
-        this.instance = instance;
-        this.tag = tag;
-    }
+record SimThreads(Scheduler scheduler, Instance instance, IntSupplier tag) implements Threads {
 
     @Override
     public void start(String name, Runnable body) {

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Gives the objects and default privileges of roles to the database's owner, and drops the roles if it can. */
-final class RoleMapping {
+record RoleMapping(Connection connection, String owner) {
 
     private static final String STILL_NEEDED = "2BP01";
 
@@ -33,14 +33,6 @@ final class RoleMapping {
             LATERAL (VALUES (current_user, change.added), (r.rolname, NOT change.added)) AS step (role, grants)
             WHERE r.rolname = ? AND (step.role = r.rolname OR change.grantee <> r.oid)
             ORDER BY step.grants""";
-
-    private final Connection connection;
-    private final String owner;
-
-    RoleMapping(Connection connection, String owner) {
-        this.connection = connection;
-        this.owner = owner;
-    }
 
     /** Returns the roles that could not be dropped. */
     List<String> replace(List<String> roles) throws SQLException {

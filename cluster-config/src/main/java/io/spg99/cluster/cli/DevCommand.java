@@ -28,34 +28,27 @@ final class DevCommand implements Callable<Integer> {
     /** A fixed port keeps the printed commands the same at every start. */
     private static final int CLUSTER_PORT = 17355;
 
-    @Option(
-            names = "--data",
-            paramLabel = "DIR",
-            defaultValue = ".spg99",
-            description = "The data directory (default: ${DEFAULT-VALUE}).")
-    private Path data;
+    @Option(names = "--data", paramLabel = "DIR", description = "The data directory (default: ${DEFAULT-VALUE}).")
+    private Path data = Path.of(".spg99");
 
     @Option(
             names = "--http-port",
             paramLabel = "N",
-            defaultValue = "8080",
             description = "The port of the HTTP API, the Console and metrics (default: ${DEFAULT-VALUE}).")
-    private int httpPort;
+    private int httpPort = 8080;
 
     @Option(
             names = "--gateway-port",
             paramLabel = "N",
-            defaultValue = "6432",
             description = "The port of the Gateway, for psql and drivers (default: ${DEFAULT-VALUE}).")
-    private int gatewayPort;
+    private int gatewayPort = 6432;
 
     @Option(
             names = "--idle-timeout",
             paramLabel = "T",
-            defaultValue = "5m",
             description = "The idle timeout of the demo database, and the default for new databases:"
                     + " 30s, 5m, 1h, never (default: ${DEFAULT-VALUE}).")
-    private String idleTimeout;
+    private String idleTimeout = "5m";
 
     @Option(
             names = "--safekeepers",

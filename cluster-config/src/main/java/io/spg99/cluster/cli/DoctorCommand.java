@@ -49,23 +49,20 @@ final class DoctorCommand implements Callable<Integer> {
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            defaultValue = ".spg99",
             description = "The data directory of 'spg99 dev' (default: ${DEFAULT-VALUE}).")
-    private Path data;
+    private Path data = Path.of(".spg99");
 
     @Option(
             names = "--http-port",
             paramLabel = "N",
-            defaultValue = "8080",
             description = "The HTTP port of 'spg99 dev' (default: ${DEFAULT-VALUE}).")
-    private int httpPort;
+    private int httpPort = 8080;
 
     @Option(
             names = "--gateway-port",
             paramLabel = "N",
-            defaultValue = "6432",
             description = "The Gateway's port of 'spg99 dev' (default: ${DEFAULT-VALUE}).")
-    private int gatewayPort;
+    private int gatewayPort = 6432;
 
     @Option(
             names = {"-o", "--output"},

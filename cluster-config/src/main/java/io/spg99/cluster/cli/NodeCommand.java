@@ -69,9 +69,8 @@ final class NodeCommand implements Callable<Integer> {
     @Option(
             names = "--safekeeper-group",
             paramLabel = "N",
-            defaultValue = "1",
             description = "The Safekeeper's group (default: ${DEFAULT-VALUE}).")
-    private String safekeeperGroup = "";
+    private String safekeeperGroup = "1";
 
     @Option(
             names = "--data",
@@ -102,24 +101,21 @@ final class NodeCommand implements Callable<Integer> {
     @Option(
             names = "--host",
             paramLabel = "ADDRESS",
-            defaultValue = "127.0.0.1",
             description = "The loopback address that the node listens on (default: ${DEFAULT-VALUE}).")
-    private String host = "";
+    private String host = "127.0.0.1";
 
     @Option(
             names = "--port",
             paramLabel = "N",
-            defaultValue = "0",
             description = "The port for cluster messages, 0 for any (default: ${DEFAULT-VALUE}).")
-    private int port;
+    private int port = 0;
 
     @Option(
             names = "--wal-port",
             paramLabel = "N",
-            defaultValue = "0",
             description = "The port that serves WAL to computes and other Safekeepers,"
                     + " 0 for any (default: ${DEFAULT-VALUE}).")
-    private int walPort;
+    private int walPort = 0;
 
     @Option(
             names = "--tcp-only",

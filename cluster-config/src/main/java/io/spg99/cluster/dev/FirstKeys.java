@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Creates a platform's master key and CA at its first start, and tells a key that is lost from one that was never made.
@@ -62,12 +62,9 @@ public final class FirstKeys {
     /** Returns true if a platform has run in the directory, or if it has joined or recovered one. */
     public static boolean isUsed(DataDirectory directory) throws IOException {
         Path root = directory.root();
-        for (String file : List.of(NodeRecordsFile.NAME, "controls", AdminAccess.CATALOG_MARK)) {
-            if (Files.exists(root.resolve(file))) {
-                return true;
-            }
-        }
-        return directory.hasDemo()
+        Stream<String> files = Stream.of(NodeRecordsFile.NAME, "controls", AdminAccess.CATALOG_MARK);
+        return files.map(root::resolve).anyMatch(Files::exists)
+                || directory.hasDemo()
                 || RecoveryNumber.read(directory.pki()) > 0
                 || hasTimelines(root.resolve("safekeepers"))
                 // Shared objects may be those of other platforms.

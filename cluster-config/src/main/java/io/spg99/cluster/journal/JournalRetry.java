@@ -1,10 +1,11 @@
 package io.spg99.cluster.journal;
 
+import static java.util.concurrent.CompletableFuture.failedStage;
+
 import io.spg99.storage.thread.Delay;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,7 +38,7 @@ final class JournalRetry {
         return attempt.get()
                 .exceptionallyCompose(failure -> isTransient(failure)
                         ? whileWaiting(failure, () -> PAUSE.then(() -> PAUSE.retry(attempt, JournalRetry::isTransient)))
-                        : CompletableFuture.failedStage(failure));
+                        : failedStage(failure));
     }
 
     private static <T> CompletionStage<T> whileWaiting(Throwable reason, Supplier<CompletionStage<T>> work) {

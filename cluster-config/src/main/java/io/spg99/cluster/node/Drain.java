@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.typesafe.config.Config;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.database.Evacuation;
@@ -9,7 +11,6 @@ import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -32,7 +33,7 @@ final class Drain {
     /** Empty on a node without the compute role, and until that role hosts databases. */
     private Optional<DatabaseMoves> moves = Optional.empty();
 
-    private Supplier<CompletionStage<Set<String>>> usedBuilds = () -> CompletableFuture.completedStage(Set.of());
+    private Supplier<CompletionStage<Set<String>>> usedBuilds = () -> completedStage(Set.of());
 
     /** Present from the first {@link #check} of an operator's drain to its end. */
     private Optional<DrainCheck> check = Optional.empty();
@@ -108,6 +109,6 @@ final class Drain {
     synchronized CompletionStage<?> forStop() {
         set(Reason.STOPPING, true);
         return moves.<CompletionStage<?>>map(started -> started.awaitEnd(stopTimeout))
-                .orElseGet(() -> CompletableFuture.completedStage(true));
+                .orElseGet(() -> completedStage(true));
     }
 }

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -10,7 +12,6 @@ import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -50,7 +51,7 @@ record GatedHistories(Histories histories, ManifestFormats formats) implements H
 
     private <T> CompletionStage<T> unlessRefused(Function<String, T> refusal, Supplier<CompletionStage<T>> request) {
         return formats.whyNoSeals()
-                .map(reason -> CompletableFuture.completedStage(refusal.apply(reason)))
+                .map(reason -> completedStage(refusal.apply(reason)))
                 .orElseGet(request);
     }
 }

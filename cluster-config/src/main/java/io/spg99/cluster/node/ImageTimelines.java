@@ -22,34 +22,20 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 
-/** Begins timelines on the shared base image; what belongs to one timeline alone is below {@code timelines/<id>/}. */
-final class ImageTimelines implements TimelineStore {
-
-    private final BaseImages images;
-    private final PostgresBuilds builds;
-    private final NodeStates nodes;
-    private final ObjectStore objects;
-    private final TimelineDeletion deletion;
-    private final Function<TimelineId, CompletionStage<?>> forget;
-    private final Executor blocking;
-
-    /** @param forget makes the Pageserver write nothing more for a timeline */
-    ImageTimelines(
-            BaseImages images,
-            PostgresBuilds builds,
-            NodeStates nodes,
-            ObjectStore objects,
-            TimelineDeletion deletion,
-            Function<TimelineId, CompletionStage<?>> forget,
-            Executor blocking) {
-        this.images = images;
-        this.builds = builds;
-        this.nodes = nodes;
-        this.objects = objects;
-        this.deletion = deletion;
-        this.forget = forget;
-        this.blocking = blocking;
-    }
+/**
+ * Begins timelines on the shared base image; what belongs to one timeline alone is below {@code timelines/<id>/}.
+ *
+ * @param forget makes the Pageserver write nothing more for a timeline
+ */
+record ImageTimelines(
+        BaseImages images,
+        PostgresBuilds installed,
+        NodeStates nodes,
+        ObjectStore objects,
+        TimelineDeletion deletion,
+        Function<TimelineId, CompletionStage<?>> forget,
+        Executor blocking)
+        implements TimelineStore {
 
     @Override
     public CompletionStage<Base> make(TimelineId timeline) {
@@ -62,13 +48,13 @@ final class ImageTimelines implements TimelineStore {
 
     @Override
     public String buildOf(Base base) {
-        return ImageKeys.buildOf(base.image()).orElse(builds.standardName());
+        return ImageKeys.buildOf(base.image()).orElse(installed.standardName());
     }
 
     @Override
     public CompletionStage<Set<String>> builds() {
         return Blocking.run(blocking, () -> {
-            builds.refresh();
+            installed.refresh();
             return nodes.builds();
         });
     }

@@ -10,7 +10,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 
 /** Asks each reachable page service for its address, until it has answered, and keeps {@link PageServices} current. */
-final class PageServiceFollower {
+record PageServiceFollower(
+        PageServices services, TimerScheduler<Message> timers, ActorRef<PageServiceLocator.Located> answers) {
 
     private static final Duration ASK_INTERVAL = Duration.ofSeconds(1);
 
@@ -22,17 +23,6 @@ final class PageServiceFollower {
 
     private enum AskAgain implements Message {
         INSTANCE
-    }
-
-    private final PageServices services;
-    private final TimerScheduler<Message> timers;
-    private final ActorRef<PageServiceLocator.Located> answers;
-
-    private PageServiceFollower(
-            PageServices services, TimerScheduler<Message> timers, ActorRef<PageServiceLocator.Located> answers) {
-        this.services = services;
-        this.timers = timers;
-        this.answers = answers;
     }
 
     static Behavior<Message> create(PageServices services) {

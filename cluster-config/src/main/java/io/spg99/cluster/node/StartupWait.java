@@ -8,22 +8,13 @@ import java.util.function.Consumer;
 /**
  * Blocks a starting node until something that it needs is there, and tells the operator what it is waiting for. There
  * is no time limit: the node cannot work without it, and the operator may be starting the other nodes by hand.
+ *
+ * @param excluded completes when the cluster has removed this node, which ends every wait
  */
-final class StartupWait {
+record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<String> operator) {
 
     /** A shorter wait is not worth a message. */
     private static final Duration EXPLAIN_AFTER = Duration.ofSeconds(2);
-
-    private final NodeContext node;
-    private final CompletableFuture<?> excluded;
-    private final Consumer<String> operator;
-
-    /** @param excluded completes when the cluster has removed this node, which ends every wait */
-    StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<String> operator) {
-        this.node = node;
-        this.excluded = excluded;
-        this.operator = operator;
-    }
 
     /** Waits until this node is a full member of the cluster. */
     void untilMemberIsUp() {

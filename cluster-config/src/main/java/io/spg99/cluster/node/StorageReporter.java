@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Statistic;
@@ -8,7 +10,6 @@ import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -56,7 +57,7 @@ final class StorageReporter {
                         ANSWER_LIMIT,
                         system.scheduler())
                 .thenCompose(listing -> {
-                    CompletionStage<Stream<NodeStorage>> all = CompletableFuture.completedStage(Stream.empty());
+                    CompletionStage<Stream<NodeStorage>> all = completedStage(Stream.empty());
                     for (ActorRef<Request> reporter : listing.getServiceInstances(KEY)) {
                         all = all.thenCombine(ask(system, reporter), Stream::concat);
                     }

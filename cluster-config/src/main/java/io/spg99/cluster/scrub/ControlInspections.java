@@ -1,5 +1,7 @@
 package io.spg99.cluster.scrub;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRows;
 import io.spg99.lifecycle.catalog.StoredDatabases;
@@ -12,7 +14,6 @@ import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -60,11 +61,11 @@ public final class ControlInspections {
         if (database.equals(IntegrityRows.SYSTEM)) {
             return hasSystemDatabase
                     ? pageservers.inspect(new Inspection(mode, database, List.of()))
-                    : CompletableFuture.completedStage(NOTHING_STORED);
+                    : completedStage(NOTHING_STORED);
         }
         return journal.of(database.databaseId())
                 .thenCompose(stored -> stored.deleting() || stored.contents().isEmpty()
-                        ? CompletableFuture.completedStage(NOTHING_STORED)
+                        ? completedStage(NOTHING_STORED)
                         : pageservers.inspect(new Inspection(mode, database, stored.contents())));
     }
 }

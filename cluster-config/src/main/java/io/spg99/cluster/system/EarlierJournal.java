@@ -22,19 +22,11 @@ import java.util.concurrent.TimeoutException;
  * The PostgreSQL of their own that journal and catalog have in a data directory of format 1 as commit 5a1d9dc made it: an ordinary
  * server, started for as long as it takes to read it.
  */
-final class EarlierJournal implements AutoCloseable {
+record EarlierJournal(PostgresProcess server, Connection connection) implements AutoCloseable {
 
     private static final String USER = "spg99";
     private static final Duration START_LIMIT = Duration.ofMinutes(2);
     private static final Duration STOP_LIMIT = Duration.ofSeconds(10);
-
-    private final PostgresProcess server;
-    private final Connection connection;
-
-    private EarlierJournal(PostgresProcess server, Connection connection) {
-        this.server = server;
-        this.connection = connection;
-    }
 
     /** Blocks until the server accepts connections, which takes longer after a crash. */
     static EarlierJournal open(PostgresBinaries binaries, OsUser user, Path directory, String password)
@@ -67,10 +59,6 @@ final class EarlierJournal implements AutoCloseable {
             server.kill();
             throw new IOException("the old journal's PostgreSQL did not start: " + server.lastError(), e);
         }
-    }
-
-    Connection connection() {
-        return connection;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.update;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import java.time.Clock;
 import java.time.Duration;
@@ -11,7 +12,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.Done;
@@ -85,7 +85,7 @@ public final class BrowserLogins {
     /** Returns those of the sessions that have neither expired nor been ended. Their keys are not checked. */
     public CompletionStage<Set<Session>> stillOpen(Set<Session> sessions) {
         if (sessions.isEmpty()) {
-            return CompletableFuture.completedStage(Set.of());
+            return completedStage(Set.of());
         }
         List<String> ids = sessions.stream().map(Session::id).toList();
         return sql.query("SELECT id FROM catalog.ended_session WHERE id = ANY (?)", TEXT, ids)

@@ -34,4 +34,8 @@ public record DatabaseRow(
     public DatabaseView shown() {
         return view.orElseGet(() -> DatabaseView.of(spec, state, createdAt));
     }
+
+    public String id() {
+        return spec.databaseId();
+    }
 }

@@ -10,6 +10,7 @@ import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.queryPlannedEachTime;
 import static io.spg99.lifecycle.catalog.Queries.update;
 import static io.spg99.lifecycle.catalog.Queries.updateUnique;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -241,7 +241,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     /** Returns the name of each of these databases that exists, by its id. */
     public CompletionStage<Map<String, String>> names(List<String> databaseIds) {
         if (databaseIds.isEmpty()) {
-            return CompletableFuture.completedStage(Map.of());
+            return completedStage(Map.of());
         }
         String select = "SELECT id, name FROM catalog.listed_database WHERE id = ANY (?)";
         return sql.transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
@@ -378,8 +378,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     @Override
     public CompletionStage<Done> replaceLogins(String databaseId, List<GenerationEvent.Login> known) {
         return writeLogins(databaseId, LoginScope.ALL, known, RoleLogins.Sender.SEAL)
-                .thenCompose(changed ->
-                        changed ? logins.expiredEverywhere() : CompletableFuture.completedStage(Done.getInstance()));
+                .thenCompose(changed -> changed ? logins.expiredEverywhere() : completedStage(Done.getInstance()));
     }
 
     /** Returns whether anything has changed. */

@@ -7,6 +7,7 @@ import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 import static io.spg99.lifecycle.catalog.Queries.updateUnique;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.model.DatabaseSpec;
@@ -16,7 +17,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
@@ -56,7 +56,7 @@ public final class DeletedRows {
                 period,
                 id -> olderMembers.get().isEmpty()
                         ? reserve(id).thenApply(done -> olderMembers.get().isEmpty())
-                        : CompletableFuture.completedStage(false));
+                        : completedStage(false));
     }
 
     /** The version's row is locked even if it exists, so that a purge at the same time does not take the version back. */

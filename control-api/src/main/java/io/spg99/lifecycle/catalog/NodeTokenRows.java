@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /** Those of the catalog, which has only their hashes. */
-final class NodeTokenRows implements NodeTokens {
+record NodeTokenRows(Sql sql, Clock clock) implements NodeTokens {
 
     /** After its end: who comes late is told why it is refused. */
     private static final Duration REMEMBERED = Duration.ofDays(7);
@@ -24,14 +24,6 @@ final class NodeTokenRows implements NodeTokens {
             INSERT INTO catalog.node_token (hash, roles, expires_at, used_at, key_id)
             SELECT ?, ?, ?, ?, creator.id FROM (SELECT ?::text AS id) creator
             WHERE creator.id IS NULL OR EXISTS (SELECT FROM catalog.api_key WHERE id = creator.id FOR KEY SHARE)""";
-
-    private final Sql sql;
-    private final Clock clock;
-
-    NodeTokenRows(Sql sql, Clock clock) {
-        this.sql = sql;
-        this.clock = clock;
-    }
 
     @Override
     public CompletionStage<Done> add(String token, Terms terms) {

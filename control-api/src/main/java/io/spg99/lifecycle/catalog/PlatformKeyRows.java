@@ -5,12 +5,12 @@ import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.update;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
@@ -104,7 +104,7 @@ public final class PlatformKeyRows {
 
     /** Fails with {@link CatalogConflict} as soon as another key is the one that seals. */
     CompletionStage<Done> resealAll(String fingerprint) {
-        CompletionStage<Done> done = CompletableFuture.completedStage(Done.getInstance());
+        CompletionStage<Done> done = completedStage(Done.getInstance());
         for (SealedColumn column : SEALED) {
             done = done.thenCompose(before -> reseal(column, column.start(), fingerprint));
         }
@@ -144,7 +144,7 @@ public final class PlatformKeyRows {
                     return column.reseal(connection, after, masterKey, fingerprint);
                 })
                 .thenCompose(last -> last.map(row -> reseal(column, row, fingerprint))
-                        .orElseGet(() -> CompletableFuture.completedStage(Done.getInstance())));
+                        .orElseGet(() -> completedStage(Done.getInstance())));
     }
 
     public CompletionStage<Done> replaceCa(String next) {

@@ -99,7 +99,7 @@ public final class Reconciler {
             last = last.thenCompose(before -> settle(row)).exceptionally(failure -> {
                 LOG.warn(
                         "cannot reconcile a database, will retry: database={} state={} reason={}",
-                        row.spec().databaseId(),
+                        row.id(),
                         row.state(),
                         failure.getMessage());
                 return null;
@@ -109,7 +109,7 @@ public final class Reconciler {
     }
 
     private CompletionStage<Void> settle(DatabaseRow row) {
-        String id = row.spec().databaseId();
+        String id = row.id();
         if (row.hidden()) {
             return databases.describe(id).thenCompose(reply -> removeIfGone(row, reply));
         }
@@ -133,7 +133,7 @@ public final class Reconciler {
     /** A row whose database does not exist any longer: a deletion was cut short before its last step. */
     private CompletionStage<Void> removeIfGone(DatabaseRow row, DatabaseReply reply) {
         return reply instanceof DatabaseReply.NotFound
-                ? rows.remove(row.spec().databaseId()).thenAccept(done -> {})
+                ? rows.remove(row.id()).thenAccept(done -> {})
                 : CompletableFuture.completedStage(null);
     }
 }

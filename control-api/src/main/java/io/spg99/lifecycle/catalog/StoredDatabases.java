@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.query;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.storage.wal.TimelineId;
@@ -10,7 +11,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.serialization.Serialization;
 import scala.util.Try;
@@ -66,9 +66,8 @@ public final class StoredDatabases {
                     }
                     return lastId;
                 })
-                .thenCompose(lastId -> lastId.equals(afterId)
-                        ? CompletableFuture.completedStage(used)
-                        : addInUse(used, lastId, recovery));
+                .thenCompose(
+                        lastId -> lastId.equals(afterId) ? completedStage(used) : addInUse(used, lastId, recovery));
     }
 
     private StoredDatabase require(Connection connection, String databaseId, String name) throws SQLException {

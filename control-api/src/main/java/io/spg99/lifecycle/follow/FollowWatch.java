@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.follow;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.ImportRows;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import java.time.Duration;
@@ -7,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -77,7 +78,7 @@ public final class FollowWatch {
         Map<String, Verdict> verdicts = new ConcurrentHashMap<>();
         Set<String> stalled = new ConcurrentSkipListSet<>();
         return ports.imports().followers().thenCompose(followers -> {
-            CompletionStage<?> all = CompletableFuture.completedStage(followers);
+            CompletionStage<?> all = completedStage(followers);
             for (ImportRows.Follower follower : followers) {
                 DatabaseSpec spec = follower.database().spec();
                 all = all.thenCompose(previous -> ports.probe().read(follower.database()))
@@ -88,7 +89,7 @@ public final class FollowWatch {
                             Optional<String> error = verdict.error(follower.error(), spec.tenant() + "/" + spec.name());
                             error.ifPresent(text -> stalled.add(spec.databaseId()));
                             return error.equals(follower.error())
-                                    ? CompletableFuture.completedStage(Done.getInstance())
+                                    ? completedStage(Done.getInstance())
                                     : ports.imports().stall(spec.databaseId(), error);
                         });
             }

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.group;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.OperationRows;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -8,27 +10,20 @@ import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /** Waits for the end of a move. A slow move is answered while it runs, and only its record then has the outcome. */
-final class MoveOutcomes {
+record MoveOutcomes(Catalog catalog) {
 
     private static final Delay LOOK_AGAIN = Delay.of(Duration.ofSeconds(1));
     private static final Duration LIMIT = Duration.ofMinutes(30);
-
-    private final Catalog catalog;
-
-    MoveOutcomes(Catalog catalog) {
-        this.catalog = catalog;
-    }
 
     /** Completes with the reply that the actor would have given at the end of the move. */
     CompletionStage<DatabaseReply> await(DatabaseReply reply) {
         if (!(reply instanceof DatabaseReply.Accepted accepted)
                 || accepted.operation().isEmpty()) {
-            return CompletableFuture.completedStage(reply);
+            return completedStage(reply);
         }
         String id = accepted.operation().get().id();
         // The actor stores the record too, so a failure of this write does not matter.

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.group;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
@@ -10,7 +12,6 @@ import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Asks a database to move to another Safekeeper group, unless the move would only disturb its clients. */
@@ -56,7 +57,7 @@ public final class Mover {
     private CompletionStage<DatabaseReply> unlessRefused(String databaseId, GroupMove move, List<Fact> facts) {
         return Preflight.check(Action.MOVE, facts)
                 .obstacle()
-                .map(obstacle -> CompletableFuture.completedStage(DatabaseReply.of(obstacle)))
+                .map(obstacle -> completedStage(DatabaseReply.of(obstacle)))
                 .orElseGet(() -> histories.move(databaseId, move));
     }
 }

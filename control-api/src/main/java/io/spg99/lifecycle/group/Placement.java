@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.group;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.GroupRows;
@@ -8,7 +10,6 @@ import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Chooses the Safekeeper group of a new timeline. A stage fails with a {@link CatalogConflict} that tells users why. */
@@ -31,7 +32,7 @@ public final class Placement {
     /** Returns the healthy group with most room. If there is none, the creation waits for the first group. */
     public CompletionStage<SafekeeperGroup> forNewDatabase() {
         if (watch.reporting().size() == 1 || !watch.olderMembers().isEmpty()) {
-            return CompletableFuture.completedStage(SafekeeperGroup.FIRST);
+            return completedStage(SafekeeperGroup.FIRST);
         }
         return rows.all().thenCompose(known -> use(best(known).orElse(SafekeeperGroup.FIRST)));
     }
@@ -80,7 +81,7 @@ public final class Placement {
 
     private CompletionStage<SafekeeperGroup> use(SafekeeperGroup group) {
         if (group.isFirst()) {
-            return CompletableFuture.completedStage(group);
+            return completedStage(group);
         }
         return UpgradeGate.require(Feature.SECOND_GROUP.name(), watch::olderMembers, () -> rows.use(group))
                 .thenApply(done -> group);

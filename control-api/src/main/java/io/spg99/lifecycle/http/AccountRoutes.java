@@ -2,31 +2,19 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Account;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Permission;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Who pays, and whom to write to. */
-final class AccountRoutes {
-
-    private final Catalog catalog;
-
-    AccountRoutes(ApiServices services) {
-        this.catalog = services.catalog();
-    }
+record AccountRoutes(Catalog catalog) {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/account", this::get).accountWide(),
-                Route.of(HttpMethods.POST, "/v2/account/contact", this::contact)
-                        .accountWide()
-                        .needs(Permission.values())
-                        .body(List.of("email", "name", "company")));
+                Route.get("/v2/account", this::get).accountWide(),
+                Route.post("/v2/account/contact", this::contact).forAdmins().body(List.of("email", "name", "company")));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
@@ -48,6 +36,6 @@ final class AccountRoutes {
         json.put("name", account.name());
         json.put("company", account.company());
         json.put("created_at", account.createdAt());
-        return Responses.json(StatusCodes.OK, json);
+        return Responses.ok(json);
     }
 }

@@ -7,30 +7,20 @@ import io.spg99.lifecycle.model.Operation;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists past events, newest first. {@link EventRoutes} streams the same events. */
-final class ActivityRoutes {
+record ActivityRoutes(EventRows events) {
 
     private static final List<String> KINDS = List.of(Operation.KIND, "state", "scale_state", "slot", "loss");
 
-    private final EventRows events;
-
-    ActivityRoutes(ApiServices services) {
-        this.events = services.catalog().events();
-    }
-
     List<Route> routes() {
-        return List.of(
-                Route.of(HttpMethods.GET, "/v2/activity", this::list).query("kind", "database", "before", "limit"));
+        return List.of(Route.get("/v2/activity", this::list).query("kind", "database", "before", "limit"));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        List<String> kinds = request.query("kind").map(List::of).orElse(KINDS);
-        if (!KINDS.containsAll(kinds)) {
-            throw ApiError.badField("kind", "query parameter \"kind\" must be one of " + String.join(", ", KINDS));
-        }
+        List<String> kinds =
+                request.choice("kind", KINDS, kind -> kind).map(List::of).orElse(KINDS);
         Optional<List<String>> database = database(request);
         int limit = request.limit();
         return events.before(
@@ -50,7 +40,7 @@ final class ActivityRoutes {
         Optional<List<String>> database = request.query("database").map(text -> List.of(text.split("/", -1)));
         if (database.filter(parts -> parts.size() != 2 || String.join("", parts).contains("\0"))
                 .isPresent()) {
-            throw ApiError.badField("database", "query parameter \"database\" must have the form tenant/name");
+            throw ApiError.parameter("database", "must have the form tenant/name");
         }
         return database;
     }

@@ -25,12 +25,12 @@ final class AddressesField {
                 return List.of();
             }
             if (ranges.size() > MAX_RANGES) {
-                throw ApiError.badField(NAME, "field \"" + NAME + "\" can have at most " + MAX_RANGES + " ranges");
+                throw ApiError.field(NAME, "can have at most " + MAX_RANGES + " ranges");
             }
             try {
                 AddressRanges.parse(ranges);
             } catch (IllegalArgumentException e) {
-                throw ApiError.badField(NAME, "field \"" + NAME + "\" " + e.getMessage());
+                throw ApiError.field(NAME, String.valueOf(e.getMessage()));
             }
             return ranges;
         });

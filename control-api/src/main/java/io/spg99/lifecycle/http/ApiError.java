@@ -55,6 +55,16 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of("field", field));
     }
 
+    /** @param rule follows the field's name in the message */
+    static ApiError field(String name, String rule) {
+        return badField(name, "field \"" + name + "\" " + rule);
+    }
+
+    /** @param rule follows the query parameter's name in the message */
+    static ApiError parameter(String name, String rule) {
+        return badField(name, "query parameter \"" + name + "\" " + rule);
+    }
+
     static ApiError unknownField(String field, String message) {
         return new ApiError(StatusCodes.BAD_REQUEST, "BadRequest", message, Map.of("field", field, "unknown", true));
     }

@@ -1,10 +1,11 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.failedStage;
+
 import io.spg99.lifecycle.operation.Refused;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -44,7 +45,7 @@ public final class ApiPort {
                 .bindFlow(
                         Flow.fromMaterializer((materializer, attributes) -> limit.admit(HttpApi.connection(api::get))))
                 .thenApply(binding -> new ApiPort(api, binding))
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(notBound(settings, failure)));
+                .exceptionallyCompose(failure -> failedStage(notBound(settings, failure)));
     }
 
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {

@@ -6,8 +6,10 @@ import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Target;
 import java.net.InetAddress;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.AttributeKeys;
 import org.apache.pekko.http.javadsl.model.HttpHeader;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -81,9 +83,18 @@ record ApiRequest(
     Optional<Instant> time(String name) {
         return query(name)
                 .map(text -> Times.parsePast(text, Instant.now())
-                        .orElseThrow(() -> ApiError.badField(
-                                name,
-                                "query parameter \"" + name + "\" " + Times.RULE + ", or how long ago, like 2h")));
+                        .orElseThrow(() -> ApiError.parameter(name, Times.RULE + ", or how long ago, like 2h")));
+    }
+
+    /** Reads a query parameter that must be the word of one of the values. */
+    <T> Optional<T> choice(String name, List<T> values, Function<T, String> word) {
+        List<String> words = values.stream().map(word).toList();
+        return query(name).map(text -> {
+            if (!words.contains(text)) {
+                throw ApiError.parameter(name, "must be one of " + String.join(", ", words));
+            }
+            return values.get(words.indexOf(text));
+        });
     }
 
     int limit() {
@@ -98,7 +109,7 @@ record ApiRequest(
         return switch (query(name).orElse("false")) {
             case "true" -> true;
             case "false" -> false;
-            default -> throw ApiError.badField(name, "query parameter \"" + name + "\" must be true or false");
+            default -> throw ApiError.parameter(name, "must be true or false");
         };
     }
 
@@ -115,6 +126,6 @@ record ApiRequest(
         } catch (NumberFormatException e) {
             // answered below
         }
-        throw ApiError.badField(name, "query parameter \"" + name + "\" must be a number from " + min + " to " + max);
+        throw ApiError.parameter(name, "must be a number from " + min + " to " + max);
     }
 }

@@ -8,23 +8,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists the entries of the audit log, newest first. */
-final class AuditRoutes {
+record AuditRoutes(AuditRows rows) {
 
     private static final List<String> RESULTS = List.of(AuditEntry.OK, AuditEntry.REFUSED, AuditEntry.FAILED);
 
-    private final AuditRows rows;
-
-    AuditRoutes(AuditRows rows) {
-        this.rows = rows;
-    }
-
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/audit", this::list)
+        return List.of(Route.get("/v2/audit", this::list)
                 .query("since", "until", "tenant", "database", "key", "action", "result", "before", "limit"));
     }
 
@@ -40,15 +32,14 @@ final class AuditRoutes {
             json.put(
                     "next_before",
                     found.size() > limit ? Optional.of(items.getLast().get("id")) : Optional.empty());
-            return Responses.json(StatusCodes.OK, json);
+            return Responses.ok(json);
         });
     }
 
     private static AuditRows.Filter filter(ApiRequest request) {
         Optional<String> result = text(request, "result");
         if (!result.map(RESULTS::contains).orElse(true)) {
-            throw ApiError.badField(
-                    "result", "query parameter \"result\" must be one of " + String.join(", ", RESULTS));
+            throw ApiError.parameter("result", "must be one of " + String.join(", ", RESULTS));
         }
         // The database may be given as tenant/name, as in other routes.
         Optional<String> database = text(request, "database");
@@ -56,7 +47,7 @@ final class AuditRoutes {
                 database.filter(text -> text.contains("/")).map(text -> text.substring(0, text.indexOf('/')));
         Optional<String> tenant = text(request, "tenant");
         if (tenant.isPresent() && itsTenant.isPresent() && !tenant.equals(itsTenant)) {
-            throw ApiError.badField("database", "query parameter \"database\" names another tenant than \"tenant\"");
+            throw ApiError.parameter("database", "names another tenant than \"tenant\"");
         }
         return new AuditRows.Filter(
                 request.time("since"),
@@ -72,7 +63,7 @@ final class AuditRoutes {
         Optional<String> text = request.query(name).map(String::strip).filter(value -> !value.isEmpty());
         if (text.filter(value -> value.chars().anyMatch(Character::isISOControl))
                 .isPresent()) {
-            throw ApiError.badField(name, "query parameter \"" + name + "\" must not contain control characters");
+            throw ApiError.parameter(name, "must not contain control characters");
         }
         return text;
     }

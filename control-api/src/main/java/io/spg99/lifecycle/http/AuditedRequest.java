@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.spg99.lifecycle.catalog.ApiKey;
@@ -22,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -79,15 +80,13 @@ final class AuditedRequest implements Audit {
 
     /** Notes the caller's key, and looks up the objects in the path before the request can delete them. */
     static CompletionStage<ApiKey> identify(HttpRequest request, ApiKey key) {
-        return request.getAttribute(KEY)
-                .map(audited -> audited.identify(key))
-                .orElseGet(() -> CompletableFuture.completedStage(key));
+        return request.getAttribute(KEY).map(audited -> audited.identify(key)).orElseGet(() -> completedStage(key));
     }
 
     private CompletionStage<ApiKey> identify(ApiKey key) {
         caller = Optional.of(key);
         if (path.keySet().stream().noneMatch(LOOKED_UP::contains)) {
-            return CompletableFuture.completedStage(key);
+            return completedStage(key);
         }
         return rows.names(key, part(TENANT), part(DATABASE), part(OTHER_KEY)).thenApply(found -> {
             names = found;

@@ -1,12 +1,13 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.ApiKeys;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -33,7 +34,7 @@ final class CatalogRequestServices implements RequestServices {
     @Override
     public CompletionStage<Optional<ApiKey>> caller(Route route, HttpRequest request) {
         if (route.access() == Route.Access.OPEN) {
-            return CompletableFuture.completedStage(Optional.empty());
+            return completedStage(Optional.empty());
         }
         Optional<Session> session = request.getHeader("Authorization").isPresent()
                 ? Optional.empty()
@@ -53,7 +54,7 @@ final class CatalogRequestServices implements RequestServices {
         return catalog.browsers()
                 .stillOpen(Set.of(session))
                 .thenCompose(open -> open.isEmpty()
-                        ? CompletableFuture.completedStage(Optional.<ApiKey>empty())
+                        ? completedStage(Optional.<ApiKey>empty())
                         : catalog.apiKeys().findValid(session.keyId()));
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -8,7 +10,6 @@ import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.lifecycle.catalog.Format;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +42,7 @@ public interface ClusterNodes {
 
     /** Completes when the change is stored. A drain goes on after that, and {@link #all} shows its progress. */
     default CompletionStage<Outcome> change(String name, Change change) {
-        return CompletableFuture.completedStage(new Refused("the nodes of this platform cannot be changed"));
+        return completedStage(new Refused("the nodes of this platform cannot be changed"));
     }
 
     /** What an operator can do to a node. */
@@ -80,7 +81,7 @@ public interface ClusterNodes {
 
     /** One item for each node that uses object storage and answers in time. */
     default CompletionStage<List<NodeStorage>> storage() {
-        return CompletableFuture.completedStage(List.of());
+        return completedStage(List.of());
     }
 
     /**

@@ -1,20 +1,19 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Serves the cluster's problems and measurements in one response. */
 record ClusterRoutes(Health health) {
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/cluster", this::describe).accountWide());
+        return List.of(Route.get("/v2/cluster", this::describe).accountWide());
     }
 
     private CompletionStage<HttpResponse> describe(ApiRequest request) {
@@ -29,6 +28,6 @@ record ClusterRoutes(Health health) {
         json.put("archive_lag_seconds", figures.archiveLagSeconds());
         Optional.ofNullable(figures.backupCopyAgeSeconds()).ifPresent(age -> json.put("backup_copy_age_seconds", age));
         Optional.ofNullable(figures.room()).ifPresent(room -> json.put("room", room));
-        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
+        return completedStage(Responses.ok(json));
     }
 }

@@ -1,16 +1,18 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.BrowserLogins.Session;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.operation.BranchKeyRules;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -28,38 +30,29 @@ final class ConsoleRoutes {
     }
 
     List<Route> routes() {
-        String library = "/console/lib/{library}/{file}";
+
         return List.of(
-                Route.of(HttpMethods.GET, "/", request -> file(request, files.own("index.html")))
+                Route.get("/", request -> file(request, files.own("index.html")))
                         .open(),
-                Route.of(HttpMethods.POST, SESSION, this::login).open().body(List.of("key", "link")),
-                Route.of(HttpMethods.DELETE, SESSION, this::logout).open(),
-                Route.of(HttpMethods.GET, "/console/{file}", request -> file(request, files.own(request.path("file"))))
+                Route.post(SESSION, this::login).open().body(List.of("key", "link")),
+                Route.delete(SESSION, this::logout).open(),
+                Route.get("/console/{file}", request -> file(request, files.own(request.path("file"))))
                         .open(),
-                Route.of(
-                                HttpMethods.GET,
-                                library,
-                                request -> file(request, files.library(request.path("library"), request.path("file"))))
-                        .open(),
-                Route.of(
-                                HttpMethods.GET,
-                                "/console/lib/{library}/{directory}/{file}",
-                                request -> file(
-                                        request,
-                                        files.library(
-                                                request.path("library"),
-                                                request.path("directory") + "/" + request.path("file"))))
-                        .open(),
-                Route.of(
-                                HttpMethods.GET,
-                                "/console/lib/{library}/{directory}/{part}/{file}",
-                                request -> file(
-                                        request,
-                                        files.library(
-                                                request.path("library"),
-                                                request.path("directory") + "/" + request.path("part") + "/"
-                                                        + request.path("file"))))
-                        .open());
+                library("{file}"),
+                library("{directory}/{file}"),
+                library("{directory}/{part}/{file}"));
+    }
+
+    private Route library(String pattern) {
+        return Route.get("/console/lib/{library}/" + pattern, this::libraryFile).open();
+    }
+
+    private CompletionStage<HttpResponse> libraryFile(ApiRequest request) {
+        String name = Stream.of("directory", "part", "file")
+                .filter(request.path()::containsKey)
+                .map(request::path)
+                .collect(Collectors.joining("/"));
+        return file(request, files.library(request.path("library"), name));
     }
 
     private static CompletionStage<HttpResponse> file(ApiRequest request, Optional<ConsoleFiles.Content> found) {
@@ -71,7 +64,7 @@ final class ConsoleRoutes {
                 .addHeader(RawHeader.create("Vary", "Accept-Encoding"))
                 .addHeader(RawHeader.create("X-Content-Type-Options", "nosniff"));
         if (request.header("If-None-Match").filter(content.tag()::equals).isPresent()) {
-            return CompletableFuture.completedStage(response.withStatus(StatusCodes.NOT_MODIFIED));
+            return completedStage(response.withStatus(StatusCodes.NOT_MODIFIED));
         }
         if (content.policy().isPresent()) {
             response = response.addHeader(RawHeader.create(
@@ -82,9 +75,8 @@ final class ConsoleRoutes {
         boolean gzip = request.header("Accept-Encoding")
                 .filter(accepted -> accepted.contains("gzip"))
                 .isPresent();
-        return CompletableFuture.completedStage(
-                (gzip ? response.addHeader(RawHeader.create("Content-Encoding", "gzip")) : response)
-                        .withEntity(ContentTypes.parse(content.type()), gzip ? content.gzipped() : content.bytes()));
+        return completedStage((gzip ? response.addHeader(RawHeader.create("Content-Encoding", "gzip")) : response)
+                .withEntity(ContentTypes.parse(content.type()), gzip ? content.gzipped() : content.bytes()));
     }
 
     /** Logs in with an API key, or with the token of a login link. */
@@ -96,7 +88,7 @@ final class ConsoleRoutes {
                         .use(link.get())
                         .thenCompose(id -> id.isPresent()
                                 ? catalog.apiKeys().findValid(id.get())
-                                : CompletableFuture.completedStage(Optional.<ApiKey>empty()))
+                                : completedStage(Optional.<ApiKey>empty()))
                 : catalog.apiKeys().find(request.body().secret("key").orElseThrow(() -> JsonBody.missing("key")));
         return found.thenCompose(
                         valid -> AuditedRequest.identify(request.http(), valid.orElseThrow(ApiError::unauthorized)))
@@ -104,7 +96,7 @@ final class ConsoleRoutes {
                     if (key.isBranchKey()) {
                         throw BranchKeyRules.refusal(key, "log in to the Console");
                     }
-                    return Responses.json(StatusCodes.OK, KeyRoutes.json(key))
+                    return Responses.ok(KeyRoutes.json(key))
                             .addHeader(SessionCookie.set(
                                     request.http(), catalog.browsers().session(key)));
                 });
@@ -115,7 +107,7 @@ final class ConsoleRoutes {
         return SessionCookie.read(request.http())
                 .flatMap(catalog.browsers()::read)
                 .map(session -> end(request, session))
-                .orElseGet(() -> CompletableFuture.completedStage(Done.getInstance()))
+                .orElseGet(() -> completedStage(Done.getInstance()))
                 .thenApply(done -> HttpResponse.create()
                         .withStatus(StatusCodes.NO_CONTENT)
                         .addHeader(SessionCookie.clear(request.http())));
@@ -126,7 +118,7 @@ final class ConsoleRoutes {
         return CatalogRequestServices.keyOf(catalog, session)
                 .thenCompose(key -> key.isPresent()
                         ? AuditedRequest.identify(request.http(), key.get()).thenApply(Optional::of)
-                        : CompletableFuture.completedStage(key))
+                        : completedStage(key))
                 .thenCompose(key -> catalog.browsers().end(session));
     }
 

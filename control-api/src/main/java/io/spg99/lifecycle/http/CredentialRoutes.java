@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
@@ -11,12 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** The credentials of one database: a branch's own, and otherwise the tenant's. */
 final class CredentialRoutes {
@@ -36,10 +35,8 @@ final class CredentialRoutes {
     List<Route> routes() {
         String path = "/v2/tenants/{tenant}/dbs/{database}/credentials";
         return List.of(
-                Route.of(HttpMethods.GET, path, this::get).forBranchKeys().needs(Permission.CAN_CREATE_DB),
-                Route.of(HttpMethods.POST, path + "/rotate", this::rotate)
-                        .forBranchKeys()
-                        .needs(Permission.CAN_CREATE_DB));
+                Route.get(path, this::get).forBranchKeys().needs(Permission.CAN_CREATE_DB),
+                Route.post(path + "/rotate", this::rotate).forBranchKeys().needs(Permission.CAN_CREATE_DB));
     }
 
     /** Returns the fields with which a client connects to the database. They contain its password. */
@@ -54,7 +51,7 @@ final class CredentialRoutes {
     /** A copy that SQL has made is a branch without a password. A branch that is gone must not count as such a copy. */
     private CompletionStage<Boolean> hasTenantsPassword(DatabaseSpec database) {
         return database.from().isEmpty()
-                ? CompletableFuture.completedStage(true)
+                ? completedStage(true)
                 : catalog.siblings()
                         .withId(database.databaseId())
                         .thenApply(entry -> entry.flatMap(
@@ -87,7 +84,7 @@ final class CredentialRoutes {
 
     private HttpResponse answer(Map<String, Object> fields) {
         fields.put("gateways", nodes.gateways());
-        return Responses.json(StatusCodes.OK, fields);
+        return Responses.ok(fields);
     }
 
     private Map<String, Object> json(DatabaseSpec database, Credentials credentials) {

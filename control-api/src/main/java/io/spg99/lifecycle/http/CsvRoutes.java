@@ -19,7 +19,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
@@ -52,15 +51,13 @@ final class CsvRoutes {
     List<Route> routes() {
         String database = "/v2/tenants/{tenant}/dbs/{database}";
         return List.of(
-                Route.of(
-                                HttpMethods.POST,
+                Route.post(
                                 database + "/export",
                                 request -> sql.tenantLogin(request).thenCompose(login -> export(request, login)))
                         .needs(Permission.CAN_CREATE_DB)
                         .body(List.of(SqlBody.QUERY, SqlBody.PARAMS))
                         .raw(),
-                Route.of(
-                                HttpMethods.POST,
+                Route.post(
                                 database + "/import",
                                 request -> sql.tenantLogin(request).thenCompose(login -> load(request, login)))
                         .needs(Permission.CAN_CREATE_DB)
@@ -158,8 +155,7 @@ final class CsvRoutes {
     }
 
     private static SqlWork work(ApiRequest request, Optional<ByteString> firstPiece) {
-        String table = name(request, "table")
-                .orElseThrow(() -> ApiError.badField("table", "query parameter \"table\" is missing"));
+        String table = name(request, "table").orElseThrow(() -> ApiError.parameter("table", "is missing"));
         List<String> columns = firstPiece
                 .flatMap(CsvImport::columns)
                 .orElseThrow(() -> ApiError.badRequest("the first line of the file must have a name for each column,"
@@ -168,10 +164,10 @@ final class CsvRoutes {
                 .map(list -> List.of(list.split(",", -1)))
                 .orElse(List.of());
         if (!types.isEmpty() && (types.size() != columns.size() || !CsvImport.TYPES.containsAll(types))) {
-            throw ApiError.badField(
+            throw ApiError.parameter(
                     "create",
-                    "query parameter \"create\" must have a type for each of the " + columns.size()
-                            + " columns; the types are " + String.join(", ", CsvImport.TYPES));
+                    "must have a type for each of the " + columns.size() + " columns; the types are "
+                            + String.join(", ", CsvImport.TYPES));
         }
         return CsvImport.work(name(request, "schema"), table, columns, types);
     }
@@ -182,9 +178,7 @@ final class CsvRoutes {
                         || text.indexOf(0) >= 0
                         || text.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES)
                 .isPresent()) {
-            throw ApiError.badField(
-                    parameter,
-                    "query parameter \"" + parameter + "\" must be a name of 1 to " + MAX_NAME_BYTES + " bytes");
+            throw ApiError.parameter(parameter, "must be a name of 1 to " + MAX_NAME_BYTES + " bytes");
         }
         return name;
     }

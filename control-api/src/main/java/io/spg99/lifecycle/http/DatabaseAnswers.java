@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
@@ -17,15 +16,7 @@ import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 
 /** Prints a database as the response to a request. */
-final class DatabaseAnswers {
-
-    private final ApiServices services;
-    private final Catalog catalog;
-
-    DatabaseAnswers(ApiServices services) {
-        this.services = services;
-        this.catalog = services.catalog();
-    }
+record DatabaseAnswers(ApiServices services) {
 
     /** Returns a database as the API shows it, without the fields that only the catalog has. */
     static ObjectNode json(DatabaseView view) {
@@ -40,7 +31,7 @@ final class DatabaseAnswers {
     }
 
     CompletionStage<HttpResponse> of(StatusCode status, DatabaseReply reply) {
-        return Applied.of(catalog, reply).thenCompose(applied -> of(status, applied, Map.of()));
+        return Applied.of(services.catalog(), reply).thenCompose(applied -> of(status, applied, Map.of()));
     }
 
     /** @param more fields to add to those of the database */
@@ -60,11 +51,11 @@ final class DatabaseAnswers {
     }
 
     private CompletionStage<HttpResponse> described(StatusCode status, DatabaseView view, Map<String, ?> more) {
-        return catalog.allowedAddresses().of(view.id()).thenCompose(allowed -> {
+        return services.catalog().allowedAddresses().of(view.id()).thenCompose(allowed -> {
             ObjectNode json = AddressesField.with(view, allowed);
             more.forEach(json::putPOJO);
-            return ImportField.addTo(List.of(json), catalog)
-                    .thenCompose(one -> ParentField.update(one, catalog))
+            return ImportField.addTo(List.of(json), services.catalog())
+                    .thenCompose(one -> ParentField.update(one, services.catalog()))
                     .thenCompose(one -> ReadersFields.addDsn(one, services))
                     .thenApply(done -> Responses.json(status, json)
                             .addHeader(RawHeader.create("ETag", SettingsTag.of(view, allowed))));

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
@@ -24,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -64,29 +65,25 @@ final class DatabaseRoutes {
         String list = "/v2/tenants/{tenant}/dbs";
         String one = list + "/{database}";
         return List.of(
-                Route.of(HttpMethods.POST, list, this::create)
-                        .rightsOf(Use.CREATE)
-                        .body(CREATE),
-                Route.of(HttpMethods.GET, list, this::list)
+                Route.post(list, this::create).rightsOf(Use.CREATE).body(CREATE),
+                Route.get(list, this::list)
                         .forBranchKeys()
                         .query("state", "parent", DeletedDatabases.DELETED, "limit", "offset"),
-                Route.of(HttpMethods.GET, one, request -> FailedBranches.explain(catalog, request, get(request)))
+                Route.get(one, request -> FailedBranches.explain(catalog, request, get(request)))
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .rightsOf(Use.CHANGE)
                         .body(CHANGE),
-                Route.of(HttpMethods.PUT, one, this::ensure)
-                        .rightsOf(Use.CREATE, Use.CHANGE)
-                        .body(CHANGE),
-                Route.of(HttpMethods.DELETE, one, this::delete)
+                Route.put(one, this::ensure).rightsOf(Use.CREATE, Use.CHANGE).body(CHANGE),
+                Route.delete(one, this::delete)
                         .rightsOf(Use.DELETE)
                         .query("force", "if_exists", DeletedDatabases.PURGE),
-                Route.of(HttpMethods.POST, one + "/undelete", this::undelete)
+                Route.post(one + "/undelete", this::undelete)
                         .rightsOf(Use.UNDELETE)
                         .optionalBody(List.of("name", "tenant")),
-                Route.of(HttpMethods.POST, one + "/start", this::start).rightsOf(Use.START_OR_STOP),
-                Route.of(HttpMethods.POST, one + "/stop", this::stop).rightsOf(Use.START_OR_STOP),
-                Route.of(HttpMethods.POST, one + "/scale", this::scale)
+                Route.post(one + "/start", this::start).rightsOf(Use.START_OR_STOP),
+                Route.post(one + "/stop", this::stop).rightsOf(Use.START_OR_STOP),
+                Route.post(one + "/scale", this::scale)
                         .rightsOf(Use.START_OR_STOP)
                         .body(List.of("profile")));
     }
@@ -127,9 +124,9 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         if (request.flag(DeletedDatabases.DELETED)) {
-            return new DeletedDatabases(services).list(request, Optional.empty());
+            return new DeletedDatabases(catalog).list(request, Optional.empty());
         }
-        Optional<Lifecycle> state = request.query("state").map(DatabaseRoutes::state);
+        Optional<Lifecycle> state = state(request);
         int limit = request.limit();
         long offset = request.offset();
         Optional<ApiKey> branchKey = request.caller().filter(ApiKey::isBranchKey);
@@ -139,8 +136,7 @@ final class DatabaseRoutes {
                                 catalog.databases().list(tenant.id(), state, parent, branchKey, limit, offset)))
                 .thenCompose(page -> withAddresses(
                                 page.items().stream().map(DatabaseRow::shown).toList())
-                        .thenApply(items -> Responses.json(
-                                StatusCodes.OK, TenantRoutes.page(new Page<>(items, page.total()), limit, offset))));
+                        .thenApply(items -> Responses.page(new Page<>(items, page.total()), limit, offset)));
     }
 
     private CompletionStage<List<ObjectNode>> withAddresses(List<DatabaseView> views) {
@@ -158,26 +154,17 @@ final class DatabaseRoutes {
     private CompletionStage<Optional<String>> parentFilter(ApiRequest request, Tenant tenant) {
         Optional<String> text = request.query("parent");
         if (text.isEmpty()) {
-            return CompletableFuture.completedStage(text);
+            return completedStage(text);
         }
         String reference = text.flatMap(FromField::reference)
-                .orElseThrow(
-                        () -> ApiError.badField("parent", "query parameter \"parent\" " + FromField.REFERENCE_RULE));
+                .orElseThrow(() -> ApiError.parameter("parent", FromField.REFERENCE_RULE));
         return services.sources()
                 .idOrName(tenant, From.within(tenant, reference, "parent"))
                 .thenApply(Optional::of);
     }
 
-    static Lifecycle state(String word) {
-        return STATES.stream()
-                .filter(state -> state.word().equals(word))
-                .findFirst()
-                .orElseThrow(() -> ApiError.badField(
-                        "state",
-                        "query parameter \"state\" must be one of "
-                                + String.join(
-                                        ", ",
-                                        STATES.stream().map(Lifecycle::word).toList())));
+    static Optional<Lifecycle> state(ApiRequest request) {
+        return request.choice("state", STATES, Lifecycle::word);
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
@@ -230,8 +217,7 @@ final class DatabaseRoutes {
         return operations
                 .delete(request.asCaller(), deletion)
                 .thenCompose(deleted -> deleted.map(applied -> answers.of(StatusCodes.ACCEPTED, applied, Map.of()))
-                        .orElseGet(() -> CompletableFuture.completedStage(
-                                HttpResponse.create().withStatus(StatusCodes.NO_CONTENT))));
+                        .orElseGet(() -> completedStage(HttpResponse.create().withStatus(StatusCodes.NO_CONTENT))));
     }
 
     private CompletionStage<HttpResponse> undelete(ApiRequest request) {

@@ -32,9 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Compares the schema of a database with that of another database or moment. */
 final class DiffRoutes {
@@ -93,7 +91,7 @@ final class DiffRoutes {
     }
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/dbs/{database}/diff", this::diff)
+        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/diff", this::diff)
                 .forBranchKeys()
                 .needs(Permission.CAN_CREATE_DB)
                 .query(AGAINST, AT, AGAINST_AT)
@@ -115,7 +113,7 @@ final class DiffRoutes {
                     Side own = new Side(found.row(), at, AT);
                     Side against = new Side(other, againstAt, AGAINST_AT);
                     // With one database and one moment, the user asks what has changed since that moment.
-                    boolean since = other.spec().databaseId().equals(found.id())
+                    boolean since = other.id().equals(found.id())
                             && request.query(AGAINST_AT).isEmpty();
                     return compare(request, found.tenant(), since ? own : against, since ? against : own);
                 }));
@@ -123,11 +121,7 @@ final class DiffRoutes {
 
     private static Moment moment(ApiRequest request, String parameter) {
         return Moments.parse(request.query(parameter).orElse("now"), Instant.now())
-                .orElseThrow(() -> badParameter(parameter, Moments.RULE));
-    }
-
-    private static ApiError badParameter(String name, String rule) {
-        return ApiError.badField(name, "query parameter \"" + name + "\" " + rule);
+                .orElseThrow(() -> ApiError.parameter(parameter, Moments.RULE));
     }
 
     private CompletionStage<DatabaseRow> against(ApiRequest request, Found found) {
@@ -145,12 +139,13 @@ final class DiffRoutes {
             return catalog.databases()
                     .find(found.tenant().id(), parent.get())
                     .thenCompose(row -> BranchKeyRules.comparable(catalog, request.key(), row))
-                    .thenApply(row -> row.filter(
-                                    same -> same.spec().databaseId().equals(parent.get()))
-                            .orElseThrow(() -> badParameter(AGAINST, "is needed, because the parent was deleted")));
+                    .thenApply(row -> row.filter(same -> same.id().equals(parent.get()))
+                            .orElseThrow(
+                                    () -> ApiError.parameter(AGAINST, "is needed, because the parent was deleted")));
         }
         if (request.query().isEmpty()) {
-            throw badParameter(AGAINST, "or query parameter \"at\" is needed, because this database has no parent");
+            throw ApiError.parameter(
+                    AGAINST, "or query parameter \"at\" is needed, because this database has no parent");
         }
         return CompletableFuture.completedStage(found.row());
     }
@@ -161,7 +156,7 @@ final class DiffRoutes {
                 : text;
         return FromField.reference(name)
                 .filter(valid -> !valid.contains("/"))
-                .orElseThrow(() -> badParameter(AGAINST, FromField.REFERENCE_RULE + " of the same tenant"));
+                .orElseThrow(() -> ApiError.parameter(AGAINST, FromField.REFERENCE_RULE + " of the same tenant"));
     }
 
     private CompletionStage<HttpResponse> compare(ApiRequest request, Tenant tenant, Side before, Side after) {
@@ -176,7 +171,7 @@ final class DiffRoutes {
                             ? ApiError.timeout("the schemas were not read within the time limit: try again")
                             : JobServices.error(failure);
                 })
-                .thenApply(diff -> Responses.json(StatusCodes.OK, answer(request, before, after, diff)));
+                .thenApply(diff -> Responses.ok(answer(request, before, after, diff)));
     }
 
     /** A branch also serves for the present if the database has a table that pg_dump cannot lock. */

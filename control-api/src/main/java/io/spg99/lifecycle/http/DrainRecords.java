@@ -9,7 +9,6 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
-import io.spg99.lifecycle.operation.Applied;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
@@ -86,10 +85,7 @@ final class DrainRecords {
     static HttpResponse answer(StatusCode status, Object subject, Optional<String> operationId) {
         ObjectNode json = Json.MAPPER.valueToTree(subject);
         operationId.ifPresent(id -> json.put(OperationRoutes.FIELD, id));
-        HttpResponse response = Responses.json(status, json);
-        return operationId
-                .map(id -> response.addAttribute(OperationLog.BEGUN, new Applied.Begun(id, List.of())))
-                .orElse(response);
+        return OperationLog.withBegun(Responses.json(status, json), operationId);
     }
 
     private static CompletionStage<Optional<String>> orNothing(CompletionStage<Optional<String>> work) {

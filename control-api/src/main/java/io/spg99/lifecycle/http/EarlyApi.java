@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
@@ -33,12 +34,9 @@ public record EarlyApi(
         String apiKey) {
 
     public CompletionStage<ApiPort> start(ActorSystem<?> system, ApiSettings settings) {
+        Supplier<String> currentCa = () -> admission.trustedCas().orElse(ca);
         List<Route> routes = Stream.of(
-                        new SystemRoutes(
-                                        health,
-                                        meters,
-                                        () -> admission.trustedCas().orElse(ca))
-                                .routes(),
+                        new SystemRoutes(health, meters, currentCa).routes(),
                         new NodeRoutes(tokens, admission, secrets, settings, nodes, Optional.empty()).routes())
                 .flatMap(List::stream)
                 .toList();

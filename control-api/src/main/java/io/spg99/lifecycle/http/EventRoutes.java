@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.Scope;
@@ -7,10 +9,8 @@ import io.spg99.lifecycle.model.Operation;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.stream.javadsl.Source;
@@ -36,7 +36,7 @@ final class EventRoutes {
     }
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/events", this::follow).query("since", "operations"));
+        return List.of(Route.get("/v2/events", this::follow).query("since", "operations"));
     }
 
     private CompletionStage<HttpResponse> follow(ApiRequest request) {
@@ -52,9 +52,9 @@ final class EventRoutes {
         return events.last().thenCompose(newest -> {
             feed.reached(newest);
             if (last.isPresent()) {
-                return CompletableFuture.completedStage(Math.min(last.get(), newest));
+                return completedStage(Math.min(last.get(), newest));
             }
-            return since.isPresent() ? events.lastBefore(since.get()) : CompletableFuture.completedStage(newest);
+            return since.isPresent() ? events.lastBefore(since.get()) : completedStage(newest);
         });
     }
 

@@ -1,8 +1,9 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.failedStage;
+
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.operation.Refused;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
@@ -16,7 +17,7 @@ final class FailedBranches {
             Catalog catalog, ApiRequest request, CompletionStage<HttpResponse> answer) {
         return answer.exceptionallyCompose(failure -> {
             if (!(Refused.cause(failure) instanceof Refused error && error.kind() == Refused.Kind.NOT_FOUND)) {
-                return CompletableFuture.failedStage(failure);
+                return failedStage(failure);
             }
             return TenantRoutes.find(catalog, request)
                     .thenCompose(tenant -> catalog.events()
@@ -24,9 +25,8 @@ final class FailedBranches {
                                     tenant.id(),
                                     request.path("database"),
                                     !request.key().isBranchKey()))
-                    .thenCompose(reason ->
-                            CompletableFuture.failedStage(reason.map(text -> Refused.missing("failed_branch", text))
-                                    .orElse(error)));
+                    .thenCompose(reason -> failedStage(reason.map(text -> Refused.missing("failed_branch", text))
+                            .orElse(error)));
         });
     }
 }

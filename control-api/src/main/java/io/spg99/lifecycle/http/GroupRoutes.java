@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import static io.spg99.lifecycle.http.NodeRoutes.forOperators;
+import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -17,7 +18,6 @@ import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -54,7 +54,7 @@ final class GroupRoutes {
     List<Route> routes() {
         String one = GROUPS + "/{group}";
         return List.of(
-                Route.of(HttpMethods.GET, GROUPS, this::list).accountWide(),
+                Route.get(GROUPS, this::list).accountWide(),
                 forOperators(
                         HttpMethods.POST,
                         one + "/drain",
@@ -72,7 +72,7 @@ final class GroupRoutes {
                                         group -> groups.recover(group, request.flag("force"))))
                         .query("force"),
                 forOperators(HttpMethods.DELETE, one, this::remove),
-                Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/move", this::move)
+                Route.post("/v2/tenants/{tenant}/dbs/{database}/move", this::move)
                         .accountWide()
                         .needs(Permission.CAN_SCALE)
                         .body(List.of(FIELD)));
@@ -83,7 +83,7 @@ final class GroupRoutes {
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        return groups.list().thenApply(all -> Responses.json(StatusCodes.OK, Map.of("items", all)));
+        return groups.list().thenApply(all -> Responses.ok(Map.of("items", all)));
     }
 
     private CompletionStage<HttpResponse> change(
@@ -98,8 +98,7 @@ final class GroupRoutes {
     }
 
     private CompletionStage<HttpResponse> remove(ApiRequest request) {
-        return find(request)
-                .thenCompose(group -> groups.remove(group).thenApply(done -> Responses.json(StatusCodes.OK, group)));
+        return find(request).thenCompose(group -> groups.remove(group).thenApply(done -> Responses.ok(group)));
     }
 
     private CompletionStage<GroupView> find(ApiRequest request) {
@@ -115,7 +114,7 @@ final class GroupRoutes {
                 .thenCompose(found -> services.databases().describe(found.id()))
                 .thenCompose(reply -> reply instanceof DatabaseReply.Described described
                         ? move(described.view(), to)
-                        : CompletableFuture.completedStage(reply))
+                        : completedStage(reply))
                 .thenCompose(reply -> answers.of(StatusCodes.ACCEPTED, reply));
     }
 
@@ -124,7 +123,7 @@ final class GroupRoutes {
             throw ApiError.conflict("the database is being restored or moved already: wait until that is over");
         }
         return view.safekeeperGroup().equals(to)
-                ? CompletableFuture.completedStage(new DatabaseReply.Described(view))
+                ? completedStage(new DatabaseReply.Described(view))
                 : placement
                         .require(to)
                         .thenCompose(usable -> mover.move(view.id(), new GroupMove(view.safekeeperGroup(), to, false)));

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.ReadersView;
 import io.spg99.lifecycle.model.SlotView;
@@ -19,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
@@ -29,14 +29,10 @@ final class HistoryRoutes {
     private static final String AT = "at";
     private static final String OPERATION = "operation";
     private static final Map<String, Action> OPERATIONS = Map.of(
-            "restore",
-            Action.RESTORE,
-            "reset",
-            Action.RESET,
-            "build_change",
-            Action.BUILD_CHANGE,
-            "logical_replication_off",
-            Action.LOGICAL_REPLICATION_OFF);
+            "restore", Action.RESTORE,
+            "reset", Action.RESET,
+            "build_change", Action.BUILD_CHANGE,
+            "logical_replication_off", Action.LOGICAL_REPLICATION_OFF);
 
     private final ApiServices services;
     private final Catalog catalog;
@@ -55,11 +51,9 @@ final class HistoryRoutes {
     List<Route> routes() {
         String one = "/v2/tenants/{tenant}/dbs/{database}";
         return List.of(
-                Route.of(HttpMethods.GET, one + "/history", this::show).query("limit", "before"),
-                Route.of(HttpMethods.GET, one + "/losses", this::losses)
-                        .forBranchKeys()
-                        .query(OPERATION),
-                Route.of(HttpMethods.POST, one + "/restore", this::restore)
+                Route.get(one + "/history", this::show).query("limit", "before"),
+                Route.get(one + "/losses", this::losses).forBranchKeys().query(OPERATION),
+                Route.post(one + "/restore", this::restore)
                         .rightsOf(Use.RESTORE)
                         .body(List.of(AT, From.NAME)));
     }
@@ -68,41 +62,36 @@ final class HistoryRoutes {
         int limit = request.limit();
         Optional<Lsn> before = request.query("before")
                 .map(text -> Moments.lsn(text)
-                        .orElseThrow(() -> ApiError.badField(
+                        .orElseThrow(() -> ApiError.parameter(
                                 "before",
-                                "query parameter \"before\" must be an LSN like 0/16B3748:"
+                                "must be an LSN like 0/16B3748:"
                                         + " use the before_lsn of the last commit that you have")));
         return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> histories
-                        .show(row.spec().databaseId(), before, limit)
-                        .thenApply(reply -> {
-                            if (reply instanceof HistoryReply.Shown shown) {
-                                return Responses.json(StatusCodes.OK, shown.history());
-                            }
-                            throw Sources.refusal(row, reply);
-                        }));
+                .thenCompose(row -> histories.show(row.id(), before, limit).thenApply(reply -> {
+                    if (reply instanceof HistoryReply.Shown shown) {
+                        return Responses.ok(shown.history());
+                    }
+                    throw Sources.refusal(row, reply);
+                }));
     }
 
     /** Which logins are lost is known only once the new timeline exists. */
     private CompletionStage<HttpResponse> losses(ApiRequest request) {
         return DatabaseRoutes.findEvenIfOutdated(catalog, request)
                 .thenCompose(found -> services.databases().describe(found.id()).thenApply(reply -> {
-                    Action action = Optional.ofNullable(
-                                    OPERATIONS.get(request.query(OPERATION).orElse("restore")))
-                            .orElseThrow(
-                                    () -> ApiError.badField(
-                                            OPERATION,
-                                            "query parameter \"" + OPERATION
-                                                    + "\" must be one of restore, reset, build_change, logical_replication_off"));
-                    ReadersView readers = (reply instanceof DatabaseReply.Described described
-                                    ? described.view()
-                                    : found.row().shown())
-                            .readers();
+                    Action action = OPERATIONS.get(request.query(OPERATION).orElse("restore"));
+                    if (action == null) {
+                        throw ApiError.parameter(
+                                OPERATION, "must be one of restore, reset, build_change, logical_replication_off");
+                    }
+                    DatabaseView view = reply instanceof DatabaseReply.Described now
+                            ? now.view()
+                            : found.row().shown();
+                    ReadersView readers = view.readers();
                     List<Fact> facts = Fact.ofReplication(
                                     readers.slots().stream().map(SlotView::name).toList(), readers.subscriptions())
                             .toList();
-                    return Responses.json(
-                            StatusCodes.OK,
+                    return Responses.ok(
                             Map.of("losses", Preflight.check(action, facts).losses()));
                 }));
     }

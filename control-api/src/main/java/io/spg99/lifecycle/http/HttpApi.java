@@ -92,12 +92,12 @@ public final class HttpApi {
                         new SystemRoutes(services.health(), services.meters(), services::currentCa).routes(),
                         new ClusterRoutes(services.health()).routes(),
                         new EventRoutes(services, streams).routes(),
-                        new ActivityRoutes(services).routes(),
+                        new ActivityRoutes(services.catalog().events()).routes(),
                         new OperationRoutes(services).routes(),
                         new AuditRoutes(services.catalog().audit()).routes(),
-                        new AccountRoutes(services).routes(),
-                        new UsageRoutes(services).routes(),
-                        new MetricsRoutes(services).routes(),
+                        new AccountRoutes(services.catalog()).routes(),
+                        new UsageRoutes(services.catalog()).routes(),
+                        new MetricsRoutes(services.catalog()).routes(),
                         new KeyRoutes(services, settings).routes(),
                         new RequiredScriptRoutes(services).routes(),
                         new TenantRoutes(services, settings, operations).routes(),
@@ -110,7 +110,7 @@ public final class HttpApi {
                         new TableRestoreRoutes(services, sql).routes(),
                         new DiffRoutes(services, sql, config).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),
-                        new LogRoutes(services, streams).routes(),
+                        new LogRoutes(services.catalog(), streams).routes(),
                         new NodeRoutes(
                                         services.catalog().nodeTokens(),
                                         services.admission(),
@@ -122,7 +122,7 @@ public final class HttpApi {
                         new GroupRoutes(services).routes(),
                         new RotationRoutes(services.rotation()).routes(),
                         new TimelineRoutes(services, settings, operations).routes(),
-                        new QueryRoutes(services).routes(),
+                        new QueryRoutes(services.catalog(), services.databases()).routes(),
                         new ProfileRoutes(config).routes(),
                         new SettingRoutes(settings).routes(),
                         new SubscriptionSourceRoutes(config).routes(),
@@ -245,7 +245,7 @@ public final class HttpApi {
                                 : "valid parameters are " + String.join(", ", route.query())));
             }
             if (query.put(name, parameter.second()) != null) {
-                throw ApiError.badField(name, "query parameter \"" + name + "\" is given twice");
+                throw ApiError.parameter(name, "is given twice");
             }
         }
         return query;

@@ -15,16 +15,10 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** A POST or DELETE that comes again with the same {@code Idempotency-Key} is answered as the first one was, and does nothing. */
-final class Idempotency {
+record Idempotency(KeptAnswers answers) {
 
     static final String HEADER = "Idempotency-Key";
     private static final Pattern VALID = Pattern.compile("[!-~]{1,255}");
-
-    private final KeptAnswers answers;
-
-    Idempotency(KeptAnswers answers) {
-        this.answers = answers;
-    }
 
     CompletionStage<HttpResponse> once(ApiRequest request, Supplier<CompletionStage<HttpResponse>> handler) {
         boolean deletes = request.http().method().equals(HttpMethods.DELETE);

@@ -22,8 +22,7 @@ final class ImportField {
     /** Returns the description of the source, if the body asks for a database that an import will fill. */
     static Optional<String> read(JsonBody body) {
         Optional<String> source = body.object(NAME, List.of(SOURCE), "{\"source\": \"db.example.com:5432/shop\"}")
-                .map(fields -> fields.label(SOURCE)
-                        .orElseThrow(() -> ApiError.badField(SOURCE, "field \"" + SOURCE + "\" is missing")));
+                .map(fields -> fields.label(SOURCE).orElseThrow(() -> ApiError.field(SOURCE, "is missing")));
         if (source.isPresent() && body.has(From.NAME)) {
             throw ApiError.badField(NAME, "an import fills an empty database: leave out \"from\" or \"import\"");
         }

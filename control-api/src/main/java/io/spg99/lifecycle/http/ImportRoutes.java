@@ -6,12 +6,11 @@ import io.spg99.lifecycle.catalog.UnfinishedImport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Takes the reports of {@code spg99 db import}, which runs on the user's machine. */
-final class ImportRoutes {
+record ImportRoutes(Catalog catalog) {
 
     private static final String DATABASE_ID = "database_id";
     private static final String STATUS = "status";
@@ -21,14 +20,8 @@ final class ImportRoutes {
             List.of(UnfinishedImport.RUNNING, UnfinishedImport.FOLLOWING, UnfinishedImport.FAILED, COMPLETE);
     private static final int ERROR_LENGTH = 1000;
 
-    private final Catalog catalog;
-
-    ImportRoutes(Catalog catalog) {
-        this.catalog = catalog;
-    }
-
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.PUT, "/v2/tenants/{tenant}/dbs/{database}/import-status", this::report)
+        return List.of(Route.put("/v2/tenants/{tenant}/dbs/{database}/import-status", this::report)
                 .needs(Permission.CAN_CREATE_DB)
                 .body(List.of(DATABASE_ID, STATUS, ERROR)));
     }

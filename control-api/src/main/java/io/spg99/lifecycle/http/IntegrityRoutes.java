@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.IntegrityRow;
@@ -11,40 +13,30 @@ import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.IntegrityReport;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Verifies and repairs the stored objects of a database, and shows the reports. No route wakes a database. */
-final class IntegrityRoutes {
+record IntegrityRoutes(Catalog catalog) {
 
     private static final IntegrityReport NO_REPORT = new IntegrityReport(0, 0, 0, List.of(), List.of());
-
-    private final Catalog catalog;
-
-    IntegrityRoutes(Catalog catalog) {
-        this.catalog = catalog;
-    }
 
     List<Route> routes() {
         return Stream.of(
                         routes("/v2/tenants/{tenant}/dbs/{database}", this::database),
-                        routes("/v2/system-database", request -> CompletableFuture.completedStage(IntegrityRows.SYSTEM))
+                        routes("/v2/system-database", request -> completedStage(IntegrityRows.SYSTEM))
                                 .map(Route::accountWide),
-                        Stream.of(Route.of(HttpMethods.GET, "/v2/damage", this::damaged)
-                                .query("limit", "offset")))
+                        Stream.of(Route.get("/v2/damage", this::damaged).query("limit", "offset")))
                 .flatMap(routes -> routes)
                 .toList();
     }
 
     private Stream<Route> routes(String path, Function<ApiRequest, CompletionStage<TimelineOwner>> find) {
         Stream<Route> actions = Stream.of(Mode.VERIFY, Mode.REPAIR)
-                .map(mode -> Route.of(
-                                HttpMethods.POST,
+                .map(mode -> Route.post(
                                 path + "/" + mode.word(),
                                 request -> find.apply(request)
                                         .thenCompose(
@@ -52,19 +44,18 @@ final class IntegrityRoutes {
                                         .thenApply(row -> OperationLog.withBegun(
                                                 Responses.json(StatusCodes.ACCEPTED, json(row)), row.operationId())))
                         .needs(Permission.CAN_SCALE));
-        Route show = Route.of(
-                HttpMethods.GET,
+        Route show = Route.get(
                 path + "/integrity",
                 request -> find.apply(request)
                         .thenCompose(catalog.integrity()::of)
-                        .thenApply(row -> Responses.json(StatusCodes.OK, json(row))));
+                        .thenApply(row -> Responses.ok(json(row))));
         return Stream.concat(actions, Stream.of(show));
     }
 
     private CompletionStage<TimelineOwner> database(ApiRequest request) {
         return DatabaseRoutes.findRow(catalog, request)
                 .thenApply(row -> new TimelineOwner(
-                        row.spec().databaseId(), row.spec().tenant(), row.spec().name()));
+                        row.id(), row.spec().tenant(), row.spec().name()));
     }
 
     private CompletionStage<HttpResponse> damaged(ApiRequest request) {
@@ -72,8 +63,7 @@ final class IntegrityRoutes {
         long offset = request.offset();
         return catalog.integrity()
                 .damaged(request.key().tenantId(), limit, offset)
-                .thenApply(page -> Responses.json(
-                        StatusCodes.OK, TenantRoutes.page(page.map(IntegrityRoutes::json), limit, offset)));
+                .thenApply(page -> Responses.page(page.map(IntegrityRoutes::json), limit, offset));
     }
 
     private static ObjectNode json(IntegrityRow row) {

@@ -9,13 +9,13 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.settings.Durations;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -82,21 +82,22 @@ final class JsonBody {
         return Optional.ofNullable(object.get(field)).filter(node -> !node.isNull());
     }
 
+    private Optional<JsonNode> node(String field, Predicate<JsonNode> valid, String rule) {
+        if (!node(field).map(valid::test).orElse(true)) {
+            throw ApiError.field(field, rule);
+        }
+        return node(field);
+    }
+
     Optional<String> text(String field) {
-        return node(field).map(node -> {
-            if (!node.isTextual()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be a string");
-            }
-            return node.textValue();
-        });
+        return node(field, JsonNode::isTextual, "must be a string").map(JsonNode::textValue);
     }
 
     /** Reads free text, which must be one short line that is not blank. */
     Optional<String> label(String field) {
         return text(field).map(text -> {
             if (text.isBlank() || text.length() > LABEL_LENGTH || text.chars().anyMatch(Character::isISOControl)) {
-                throw ApiError.badField(
-                        field, "field \"" + field + "\" must be one line of 1 to " + LABEL_LENGTH + " characters");
+                throw ApiError.field(field, "must be one line of 1 to " + LABEL_LENGTH + " characters");
             }
             return text.strip();
         });
@@ -104,13 +105,8 @@ final class JsonBody {
 
     /** Loosely checked: only a letter that arrives proves an address. */
     Optional<String> email(String field) {
-        return label(field).map(text -> {
-            if (!EMAIL.matcher(text).matches()) {
-                throw ApiError.badField(
-                        field, "field \"" + field + "\" must be an email address, such as ada@example.com");
-            }
-            return text;
-        });
+        String rule = "must be an email address, such as ada@example.com";
+        return label(field).map(parsed(field, text -> Optional.of(text).filter(EMAIL.asMatchPredicate()), rule));
     }
 
     /** One of the words that {@code parser} knows. */
@@ -132,44 +128,31 @@ final class JsonBody {
 
     /** An inner object. Its fields are named with their path, like {@code from.at}, in {@code known} and afterwards. */
     Optional<JsonBody> object(String field, List<String> known, String example) {
-        return node(field).map(node -> {
-            if (!node.isObject()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be an object, like " + example);
-            }
-            ObjectNode inner = Json.MAPPER.createObjectNode();
-            node.properties().forEach(entry -> inner.set(field + "." + entry.getKey(), entry.getValue()));
-            return withOnly(inner, known);
-        });
+        return node(field, JsonNode::isObject, "must be an object, like " + example)
+                .map(node -> {
+                    ObjectNode inner = Json.MAPPER.createObjectNode();
+                    node.properties().forEach(entry -> inner.set(field + "." + entry.getKey(), entry.getValue()));
+                    return withOnly(inner, known);
+                });
     }
 
     /** An array of such words; empty if the field is absent. */
     <T> List<T> words(String field, Function<String, Optional<T>> parser, List<String> known) {
-        String rule = "field \"" + field + "\" must be an array with values from " + String.join(", ", known);
-        List<T> words = new ArrayList<>();
-        node(field).ifPresent(array -> {
-            if (!array.isArray()) {
-                throw ApiError.badField(field, rule);
-            }
-            array.forEach(
-                    word -> words.add(parser.apply(word.asText()).orElseThrow(() -> ApiError.badField(field, rule))));
-        });
-        return words;
+        String rule = "must be an array with values from " + String.join(", ", known);
+        return node(field, JsonNode::isArray, rule).stream()
+                .flatMap(JsonNode::valueStream)
+                .map(JsonNode::asText)
+                .map(parsed(field, parser, rule))
+                .toList();
     }
 
     /** An object whose values are all strings; empty if the field is absent. */
     Map<String, String> texts(String field) {
         Map<String, String> texts = new LinkedHashMap<>();
-        node(field).ifPresent(object -> {
-            if (!object.isObject()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be an object of strings");
-            }
-            object.properties().forEach(entry -> {
-                if (!entry.getValue().isTextual()) {
-                    throw ApiError.badField(field, "field \"" + field + "\" must be an object of strings");
-                }
-                texts.put(entry.getKey(), entry.getValue().textValue());
-            });
-        });
+        Predicate<JsonNode> valid =
+                node -> node.isObject() && node.valueStream().allMatch(JsonNode::isTextual);
+        node(field, valid, "must be an object of strings")
+                .ifPresent(node -> node.forEachEntry((name, value) -> texts.put(name, value.textValue())));
         return texts;
     }
 
@@ -207,24 +190,19 @@ final class JsonBody {
     }
 
     static ApiError missing(String field) {
-        return ApiError.badField(field, "field \"" + field + "\" is missing");
+        return ApiError.field(field, "is missing");
     }
 
     String name(String field) {
         String name = text(field).orElseThrow(() -> missing(field));
         if (!ObjectName.isValid(name)) {
-            throw ApiError.badField(field, "field \"" + field + "\" is invalid: " + ObjectName.RULE);
+            throw ApiError.field(field, "is invalid: " + ObjectName.RULE);
         }
         return name;
     }
 
     Optional<Boolean> bool(String field) {
-        return node(field).map(node -> {
-            if (!node.isBoolean()) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be true or false");
-            }
-            return node.booleanValue();
-        });
+        return node(field, JsonNode::isBoolean, "must be true or false").map(JsonNode::booleanValue);
     }
 
     Optional<Profile> profile(String field) {
@@ -234,7 +212,7 @@ final class JsonBody {
     /** Reads a time in the future, or a duration from now. */
     Optional<Instant> expiry(String field) {
         shown(field).flatMap(Durations::ambiguity).ifPresent(advice -> {
-            throw ApiError.badField(field, "field \"" + field + "\" is ambiguous: " + advice);
+            throw ApiError.field(field, "is ambiguous: " + advice);
         });
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         String rule = "must be a time in the future like 2099-12-31T09:00:00Z,"
@@ -244,18 +222,13 @@ final class JsonBody {
 
     /** 0 or 1. */
     Optional<Boolean> scale(String field) {
-        return node(field).map(node -> {
-            if (!node.isInt() || node.intValue() < 0 || node.intValue() > 1) {
-                throw ApiError.badField(field, "field \"" + field + "\" must be 0 (no writer) or 1 (a writer)");
-            }
-            return node.intValue() == 1;
-        });
+        Predicate<JsonNode> valid = node -> node.isInt() && node.intValue() >= 0 && node.intValue() <= 1;
+        return node(field, valid, "must be 0 (no writer) or 1 (a writer)").map(node -> node.intValue() == 1);
     }
 
     private static <T> Function<String, T> parsed(
             String field, Function<String, Optional<T>> parser, String complaint) {
-        return text ->
-                parser.apply(text).orElseThrow(() -> ApiError.badField(field, "field \"" + field + "\" " + complaint));
+        return text -> parser.apply(text).orElseThrow(() -> ApiError.field(field, complaint));
     }
 
     /** Reads an array of strings, or one string with commas between the items. Null is the empty list. */
@@ -273,7 +246,7 @@ final class JsonBody {
 
     private static List<String> items(String field, JsonNode array) {
         if (!array.isArray()) {
-            throw ApiError.badField(field, "field \"" + field + "\" must be an array of strings");
+            throw ApiError.field(field, "must be an array of strings");
         }
         return array.valueStream().map(item -> item.asText().strip()).toList();
     }

@@ -1,7 +1,8 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.ApiKey;
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewApiKey;
@@ -11,6 +12,7 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Rights;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -18,9 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
@@ -28,7 +28,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * API keys. They are made and revoked with a key that may do everything in its account: so none gives more than it has, but for the scope
  * {@code global}, which only a global one gives.
  */
-final class KeyRoutes {
+record KeyRoutes(ApiServices services, ApiSettings settings) {
 
     /** In place of an id: the key that the request was made with. */
     private static final String CURRENT = "current";
@@ -39,36 +39,22 @@ final class KeyRoutes {
     private static final List<String> PERMISSIONS =
             Arrays.stream(Permission.values()).map(Permission::word).toList();
 
-    private final ApiServices services;
-    private final Catalog catalog;
-    private final ApiSettings settings;
-
-    KeyRoutes(ApiServices services, ApiSettings settings) {
-        this.services = services;
-        this.settings = settings;
-        this.catalog = services.catalog();
-    }
-
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.POST, "/v2/keys", this::create)
-                        .accountWide()
-                        .needs(Permission.values())
+                Route.post("/v2/keys", this::create)
+                        .forAdmins()
                         .body(List.of("name", "scope", "tenant", "database", "permissions", "expires_at")),
-                Route.of(HttpMethods.POST, "/v2/admin-keys", this::recover)
-                        .open()
-                        .body(List.of("name")),
-                Route.of(HttpMethods.GET, "/v2/keys", this::list).accountWide().query("limit", "offset"),
-                Route.of(HttpMethods.GET, "/v2/keys/{key}", this::get).forBranchKeys(),
-                Route.of(HttpMethods.DELETE, "/v2/keys/{key}", this::revoke)
-                        .accountWide()
-                        .needs(Permission.values()),
-                Route.of(HttpMethods.POST, "/v2/keys/current/login-link", this::link));
+                Route.post("/v2/admin-keys", this::recover).open().body(List.of("name")),
+                Route.get("/v2/keys", this::list).accountWide().query("limit", "offset"),
+                Route.get("/v2/keys/{key}", this::get).forBranchKeys(),
+                Route.delete("/v2/keys/{key}", this::revoke).forAdmins(),
+                Route.post("/v2/keys/current/login-link", this::link));
     }
 
     /** Logs a browser in as the holder of the request's key: it can do there what it could do without. */
     private CompletionStage<HttpResponse> link(ApiRequest request) {
-        return catalog.browsers()
+        return services.catalog()
+                .browsers()
                 .link(request.key())
                 // The token is in the fragment, which browsers do not send, so it reaches no log.
                 .thenApply(word -> Responses.json(StatusCodes.CREATED, Map.of("path", "/#login=" + word)));
@@ -80,21 +66,19 @@ final class KeyRoutes {
         Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
         Optional<Instant> expiresAt = body.time("expires_at");
         if (expiresAt.filter(end -> !end.isAfter(Instant.now())).isPresent()) {
-            throw ApiError.badField("expires_at", "field \"expires_at\" is in the past: give a time in the future");
+            throw ApiError.field("expires_at", "is in the past: give a time in the future");
         }
         Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
         if (scope == Scope.BRANCHES) {
             return createBranchKey(body, name, expiresAt).thenApply(KeyRoutes::created);
         }
         if (body.has("database")) {
-            throw ApiError.badField(
-                    "database",
-                    "field \"database\" is allowed only with scope branches: remove it, or change the scope");
+            throw ApiError.field("database", "is allowed only with scope branches: remove it, or change the scope");
         }
-        if (scope == Scope.GLOBAL && request.key().scope() != Scope.GLOBAL) {
-            throw ApiError.forbidden(
-                    "only a global API key can create a global key: choose scope account or tenant",
-                    Map.of("scope", request.key().scope().word()));
+        if (scope == Scope.GLOBAL) {
+            Rights.requireGlobal(
+                    request.asCaller(),
+                    "only a global API key can create a global key: choose scope account or tenant");
         }
         if (scope == Scope.TENANT && permissions.contains(Permission.CAN_CREATE_TENANT)) {
             throw ApiError.badField(
@@ -102,7 +86,7 @@ final class KeyRoutes {
                     "a key for one tenant cannot have can_create_tenant: leave it out, or use scope account");
         }
         return tenant(scope, body)
-                .thenCompose(tenant -> catalog.apiKeys().create(name, scope, tenant, permissions, expiresAt))
+                .thenCompose(tenant -> services.catalog().apiKeys().create(name, scope, tenant, permissions, expiresAt))
                 .thenApply(KeyRoutes::created);
     }
 
@@ -125,12 +109,14 @@ final class KeyRoutes {
                 .thenApply(Optional::orElseThrow)
                 .thenCompose(tenant -> parent(tenant, database)
                         .thenCompose(parent -> services.require(Feature.BRANCH_KEYS)
-                                .thenCompose(
-                                        open -> catalog.apiKeys().createBranchKey(name, tenant, parent, expiresAt))));
+                                .thenCompose(open -> services.catalog()
+                                        .apiKeys()
+                                        .createBranchKey(name, tenant, parent, expiresAt))));
     }
 
     private CompletionStage<DatabaseSpec> parent(Tenant tenant, String database) {
-        return catalog.databases()
+        return services.catalog()
+                .databases()
                 .find(tenant.id(), database)
                 .thenApply(row -> row.map(DatabaseRow::spec)
                         .orElseThrow(() -> ApiError.badField(
@@ -149,9 +135,10 @@ final class KeyRoutes {
         String name = request.body().label("name").orElse("admin");
         Operation event = new Operation(
                 Instant.now(), Operation.KIND, "recoverKey", Optional.empty(), Optional.of(name), "node secret", "api");
-        return catalog.apiKeys()
+        return services.catalog()
+                .apiKeys()
                 .create(name, Scope.GLOBAL, Optional.empty(), Set.of(Permission.values()), Optional.empty())
-                .thenCompose(made -> catalog.events().add(event).thenApply(done -> created(made)));
+                .thenCompose(made -> services.catalog().events().add(event).thenApply(done -> created(made)));
     }
 
     private static HttpResponse created(NewApiKey made) {
@@ -163,19 +150,17 @@ final class KeyRoutes {
     private CompletionStage<Optional<Tenant>> tenant(Scope scope, JsonBody body) {
         if (scope != Scope.TENANT && scope != Scope.BRANCHES) {
             if (body.has("tenant")) {
-                throw ApiError.badField(
-                        "tenant",
-                        "field \"tenant\" is allowed only with scope tenant or branches: remove it, or change the scope");
+                throw ApiError.field(
+                        "tenant", "is allowed only with scope tenant or branches: remove it, or change the scope");
             }
-            return CompletableFuture.completedStage(Optional.empty());
+            return completedStage(Optional.empty());
         }
         String wanted = body.label("tenant")
                 .orElseThrow(() -> ApiError.badField(
                         "tenant", "scope " + scope.word() + " needs field \"tenant\" with the tenant's name or id"));
-        return catalog.tenants().find(wanted).thenApply(found -> {
+        return services.catalog().tenants().find(wanted).thenApply(found -> {
             if (found.isEmpty()) {
-                throw ApiError.badField(
-                        "tenant", "field \"tenant\" does not name an existing tenant: GET /v2/tenants lists them");
+                throw ApiError.field("tenant", "does not name an existing tenant: GET /v2/tenants lists them");
             }
             return found;
         });
@@ -184,14 +169,14 @@ final class KeyRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = request.limit();
         long offset = request.offset();
-        return catalog.apiKeys()
+        return services.catalog()
+                .apiKeys()
                 .list(request.key(), limit, offset)
-                .thenApply(page ->
-                        Responses.json(StatusCodes.OK, TenantRoutes.page(page.map(KeyRoutes::json), limit, offset)));
+                .thenApply(page -> Responses.page(page.map(KeyRoutes::json), limit, offset));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return find(request).thenApply(key -> Responses.json(StatusCodes.OK, json(key)));
+        return find(request).thenApply(key -> Responses.ok(json(key)));
     }
 
     private CompletionStage<HttpResponse> revoke(ApiRequest request) {
@@ -199,7 +184,7 @@ final class KeyRoutes {
             if (key.id().equals(request.key().id())) {
                 throw ApiError.conflict("an API key cannot revoke itself: use another key for this request");
             }
-            return catalog.apiKeys().revoke(key.id()).thenApply(done -> Responses.json(StatusCodes.OK, json(key)));
+            return services.catalog().apiKeys().revoke(key.id()).thenApply(done -> Responses.ok(json(key)));
         });
     }
 
@@ -208,9 +193,10 @@ final class KeyRoutes {
         ApiKey reader = request.key();
         String wanted = request.path("key");
         if (wanted.equals(CURRENT) || wanted.equals(reader.id())) {
-            return CompletableFuture.completedStage(reader);
+            return completedStage(reader);
         }
-        return catalog.apiKeys()
+        return services.catalog()
+                .apiKeys()
                 .get(wanted)
                 .thenApply(found -> found.filter(key -> sees(reader, key))
                         .orElseThrow(() ->

@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.japi.Pair;
@@ -28,7 +27,7 @@ import org.apache.pekko.util.ByteString;
  * What a database's servers have logged for its tenant: a part as JSON, all of it as a file, or as it comes, as server-sent events. Only the
  * catalog is asked: the database is not woken, nor does it notice.
  */
-final class LogRoutes {
+record LogRoutes(Catalog catalog, EventStreams streams) {
 
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 1000;
@@ -50,16 +49,8 @@ final class LogRoutes {
         }
     }
 
-    private final Catalog catalog;
-    private final EventStreams streams;
-
-    LogRoutes(ApiServices services, EventStreams streams) {
-        this.catalog = services.catalog();
-        this.streams = streams;
-    }
-
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/dbs/{database}/logs", this::logs)
+        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/logs", this::logs)
                 .query("since", "search", "limit", "before", "follow", "format"));
     }
 
@@ -85,7 +76,7 @@ final class LogRoutes {
         return switch (request.query("format").orElse("json")) {
             case "json" -> false;
             case "text" -> true;
-            default -> throw ApiError.badField("format", "query parameter \"format\" must be json or text");
+            default -> throw ApiError.parameter("format", "must be json or text");
         };
     }
 

@@ -4,59 +4,45 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.MeterRows;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.Resolution;
-import java.time.Clock;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** What a database has done lately. Read from the catalog: the database itself is not asked. */
-final class MetricsRoutes {
+record MetricsRoutes(Catalog catalog) {
 
     private static final String DEFAULT_RANGE = "1h";
 
     /** The newest ones. */
     private static final int MAX_WAKES = 100;
 
-    private final Catalog catalog;
-    private final Clock clock = Clock.systemUTC();
-
-    MetricsRoutes(ApiServices services) {
-        this.catalog = services.catalog();
-    }
-
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/dbs/{database}/metrics", this::get)
+        return List.of(Route.get("/v2/tenants/{tenant}/dbs/{database}/metrics", this::get)
                 .query("range"));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         String range = request.query("range").orElse(DEFAULT_RANGE);
-        Resolution resolution = Resolution.parse(range)
-                .orElseThrow(() -> ApiError.badField("range", "query parameter \"range\" " + Resolution.RULE));
-        Instant to = resolution.end(clock.instant());
+        Resolution resolution = Resolution.parse(range).orElseThrow(() -> ApiError.parameter("range", Resolution.RULE));
+        Instant to = resolution.end(Instant.now());
         Instant from = resolution.begin(to);
-        return DatabaseRoutes.findRow(catalog, request)
-                .thenCompose(row -> catalog.metrics()
-                        .points(row.spec().databaseId(), resolution, from, to)
-                        .thenCombine(
-                                catalog.metrics().wakes(row.spec().databaseId(), from, MAX_WAKES), (points, wakes) -> {
-                                    Map<String, Object> json = new LinkedHashMap<>();
-                                    json.put("from", from);
-                                    json.put("to", to);
-                                    json.put("step_seconds", resolution.step().toSeconds());
-                                    json.put(
-                                            "items",
-                                            points.stream()
-                                                    .map(MetricsRoutes::json)
-                                                    .toList());
-                                    json.put("wakes", wakes);
-                                    return Responses.json(StatusCodes.OK, json);
-                                }));
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> catalog.metrics()
+                        .points(found.id(), resolution, from, to)
+                        .thenCombine(catalog.metrics().wakes(found.id(), from, MAX_WAKES), (points, wakes) -> {
+                            Map<String, Object> json = new LinkedHashMap<>();
+                            json.put("from", from);
+                            json.put("to", to);
+                            json.put("step_seconds", resolution.step().toSeconds());
+                            json.put(
+                                    "items",
+                                    points.stream().map(MetricsRoutes::json).toList());
+                            json.put("wakes", wakes);
+                            return Responses.ok(json);
+                        }));
     }
 
     private static Map<String, Object> json(MeterRows.Point point) {

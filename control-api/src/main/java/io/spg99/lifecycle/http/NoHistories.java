@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -7,7 +9,6 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.storage.wal.Lsn;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Refuses branches and restores, for an API whose {@link ApiServices} were given no {@link Histories}. */
@@ -18,16 +19,16 @@ enum NoHistories implements Histories {
 
     @Override
     public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
-        return CompletableFuture.completedStage(new HistoryReply.Conflict(REFUSAL));
+        return completedStage(new HistoryReply.Conflict(REFUSAL));
     }
 
     @Override
     public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
-        return CompletableFuture.completedStage(new HistoryReply.Conflict(REFUSAL));
+        return completedStage(new HistoryReply.Conflict(REFUSAL));
     }
 
     @Override
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
-        return CompletableFuture.completedStage(new DatabaseReply.Conflict(REFUSAL));
+        return completedStage(new DatabaseReply.Conflict(REFUSAL));
     }
 }

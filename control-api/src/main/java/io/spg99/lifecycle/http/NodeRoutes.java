@@ -3,8 +3,6 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.NodeTokens;
 import io.spg99.lifecycle.catalog.NodeTokens.Verdict;
-import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.NodeAdmission.Applicant;
@@ -12,6 +10,7 @@ import io.spg99.lifecycle.http.NodeAdmission.Papers;
 import io.spg99.lifecycle.http.NodeAdmission.UnusableRequest;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Rights;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -88,11 +87,11 @@ final class NodeRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/nodes", this::list).accountWide(),
-                Route.of(HttpMethods.GET, "/v2/nodes/storage", this::storage).accountWide(),
+                Route.get("/v2/nodes", this::list).accountWide(),
+                Route.get("/v2/nodes/storage", this::storage).accountWide(),
                 forOperators(HttpMethods.POST, "/v2/nodes/tokens", this::createToken)
                         .body(List.of("roles", "expires_at")),
-                Route.of(HttpMethods.POST, "/v2/nodes", this::join)
+                Route.post("/v2/nodes", this::join)
                         .open()
                         .body(List.of("token", "roles", "host", "gateway_host", "requests")),
                 forOperators(HttpMethods.POST, "/v2/nodes/{node}/drain", request -> change(request, Change.DRAIN)),
@@ -106,8 +105,7 @@ final class NodeRoutes {
                     requireGlobalKey(request);
                     return handler.handle(request);
                 })
-                .accountWide()
-                .needs(Permission.values());
+                .forAdmins();
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request, Change change) {
@@ -132,10 +130,9 @@ final class NodeRoutes {
 
     private static void requireGlobalKey(ApiRequest request) {
         // Only the early API has requests without a key here: they have shown the node's secret.
-        if (request.caller().filter(key -> key.scope() != Scope.GLOBAL).isPresent()) {
-            throw ApiError.forbidden(
-                    "only a global API key can manage nodes: use one with scope global",
-                    Map.of("scope", request.key().scope().word()));
+        if (request.caller().isPresent()) {
+            Rights.requireGlobal(
+                    request.asCaller(), "only a global API key can manage nodes: use one with scope global");
         }
     }
 
@@ -144,11 +141,11 @@ final class NodeRoutes {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("items", all);
         ClusterRoom.of(all).ifPresent(room -> json.put("room", room));
-        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json));
+        return CompletableFuture.completedStage(Responses.ok(json));
     }
 
     private CompletionStage<HttpResponse> storage(ApiRequest request) {
-        return nodes.storage().thenApply(items -> Responses.json(StatusCodes.OK, Map.of("items", items)));
+        return nodes.storage().thenApply(items -> Responses.ok(Map.of("items", items)));
     }
 
     /** A token can admit a control node, which sees all data. Only a key that sees all data may create one. */
@@ -158,9 +155,9 @@ final class NodeRoutes {
         Instant now = Instant.now();
         Instant expiresAt = request.body().time("expires_at").orElse(now.plus(DEFAULT_LIFE));
         if (!expiresAt.isAfter(now) || expiresAt.isAfter(now.plus(LONGEST_LIFE))) {
-            throw ApiError.badField(
+            throw ApiError.field(
                     "expires_at",
-                    "field \"expires_at\" must be within the next " + LONGEST_LIFE.toDays()
+                    "must be within the next " + LONGEST_LIFE.toDays()
                             + " days: give an earlier time, or leave it out for one hour");
         }
         String token = new JoinToken(secrets.nodeToken(), admission.fingerprint(), admission.urls()).word();
@@ -183,19 +180,18 @@ final class NodeRoutes {
     private CompletionStage<HttpResponse> join(ApiRequest request) {
         JsonBody body = request.body();
         String token = body.secret("token")
-                .orElseThrow(() ->
-                        ApiError.badField("token", "field \"token\" is missing: 'spg99 token create' creates one"));
+                .orElseThrow(() -> ApiError.field("token", "is missing: 'spg99 token create' creates one"));
         Set<String> wanted = roles(body);
         if (wanted.isEmpty()) {
-            throw ApiError.badField("roles", "field \"roles\" is missing: list the roles of the node");
+            throw ApiError.field("roles", "is missing: list the roles of the node");
         }
         if (wanted.contains(CONTROL) && !isEncrypted) {
             throw ApiError.conflict("this API does not use TLS, so it cannot send the platform's keys:"
                     + " a control node can only join a platform that runs as 'spg99 node'");
         }
         String host = host(body, "host")
-                .orElseThrow(() -> ApiError.badField(
-                        "host", "field \"host\" is missing: give the address at which other nodes reach this one"));
+                .orElseThrow(() ->
+                        ApiError.field("host", "is missing: give the address at which other nodes reach this one"));
         Applicant applicant = new Applicant(
                 wanted,
                 Stream.concat(Stream.of(host), host(body, "gateway_host").stream())
@@ -220,8 +216,7 @@ final class NodeRoutes {
     private static Optional<String> host(JsonBody body, String field) {
         return body.label(field).map(host -> {
             if (!HOST.matcher(host).matches()) {
-                throw ApiError.badField(
-                        field, "field \"" + field + "\" must be a host name or an IP address, without a port");
+                throw ApiError.field(field, "must be a host name or an IP address, without a port");
             }
             return host;
         });

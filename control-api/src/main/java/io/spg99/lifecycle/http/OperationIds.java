@@ -2,8 +2,7 @@ package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.model.Json;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -16,17 +15,11 @@ final class OperationIds {
     private final Map<String, String> names = new HashMap<>();
 
     OperationIds() {
-        try {
-            JsonNode paths = Json.MAPPER.readTree(SystemRoutes.openApi()).path("paths");
-            paths.properties()
-                    .forEach(path -> path.getValue()
-                            .properties()
-                            .forEach(method -> names.put(
-                                    method.getKey().toUpperCase(Locale.ROOT) + " " + path.getKey(),
-                                    method.getValue().path("operationId").asText())));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        JsonNode paths = Json.read(new String(SystemRoutes.openApi(), StandardCharsets.UTF_8), JsonNode.class)
+                .path("paths");
+        paths.forEachEntry((path, methods) -> methods.forEachEntry((method, operation) -> names.put(
+                method.toUpperCase(Locale.ROOT) + " " + path,
+                operation.path("operationId").asText())));
     }
 
     Optional<String> of(Route route) {

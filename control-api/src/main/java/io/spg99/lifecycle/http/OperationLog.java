@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Writes among the events who asked for what, once it was accepted. Nobody waits for it. */
-final class OperationLog {
+record OperationLog(EventRows events, OperationIds names) {
 
     private static final Logger LOG = LoggerFactory.getLogger(OperationLog.class);
 
@@ -26,14 +26,6 @@ final class OperationLog {
 
     /** The attribute of a response to a request that has begun a long operation. */
     static final AttributeKey<Begun> BEGUN = AttributeKey.create("operation", Begun.class);
-
-    private final EventRows events;
-    private final OperationIds names;
-
-    OperationLog(EventRows events, OperationIds names) {
-        this.events = events;
-        this.names = names;
-    }
 
     /** Returns the response, marked so that the request's event names the operation that it has begun. */
     static HttpResponse withBegun(HttpResponse response, Optional<String> operationId) {

@@ -10,14 +10,8 @@ import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Shows the records of long operations. */
 final class OperationRoutes {
@@ -35,35 +29,22 @@ final class OperationRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/operations", this::list)
-                        .query("database", "state", "kind", "limit", "offset"),
-                Route.of(HttpMethods.GET, "/v2/operations/{operation}", this::show)
-                        .forBranchKeys());
+                Route.get("/v2/operations", this::list).query("database", "state", "kind", "limit", "offset"),
+                Route.get("/v2/operations/{operation}", this::show).forBranchKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         OperationRows.Filter filter = new OperationRows.Filter(
                 request.key().tenantId(),
                 ActivityRoutes.database(request),
-                choice(request, "state", State.values(), State::word),
-                choice(request, "kind", Kind.values(), Kind::word));
+                request.choice("state", List.of(State.values()), State::word),
+                request.choice("kind", List.of(Kind.values()), Kind::word));
         int limit = request.limit();
         long offset = request.offset();
         return drains.refresh()
                 .thenCompose(done -> catalog.operations().list(filter, limit, offset))
                 .thenApply(page -> page.map(operation -> json(request.key(), operation)))
-                .thenApply(page -> Responses.json(StatusCodes.OK, TenantRoutes.page(page, limit, offset)));
-    }
-
-    private static <T> Optional<T> choice(ApiRequest request, String parameter, T[] values, Function<T, String> word) {
-        return request.query(parameter)
-                .map(text -> Stream.of(values)
-                        .filter(value -> word.apply(value).equals(text))
-                        .findFirst()
-                        .orElseThrow(() -> ApiError.badField(
-                                parameter,
-                                "query parameter \"" + parameter + "\" must be one of "
-                                        + Stream.of(values).map(word).collect(Collectors.joining(", ")))));
+                .thenApply(page -> Responses.page(page, limit, offset));
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
@@ -71,7 +52,7 @@ final class OperationRoutes {
                 .thenCompose(done -> catalog.operations().find(request.path("operation")))
                 .thenApply(row ->
                         row.filter(found -> found.isVisibleTo(request.key())).orElseThrow(OperationRoutes::notFound))
-                .thenApply(row -> Responses.json(StatusCodes.OK, json(request.key(), row.operation())));
+                .thenApply(row -> Responses.ok(json(request.key(), row.operation())));
     }
 
     /** The error of a table restore can quote rows, so it needs the rights of a table restore. */

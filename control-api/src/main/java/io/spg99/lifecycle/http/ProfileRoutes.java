@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.typesafe.config.Config;
@@ -7,11 +9,8 @@ import io.spg99.lifecycle.model.Profile;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** The CPU and memory of L1 to L5, which an operator can change in the settings. */
 final class ProfileRoutes {
@@ -29,10 +28,10 @@ final class ProfileRoutes {
     }
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/profiles", this::list));
+        return List.of(Route.get("/v2/profiles", this::list));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", sizes)));
+        return completedStage(Responses.ok(Map.of("items", sizes)));
     }
 }

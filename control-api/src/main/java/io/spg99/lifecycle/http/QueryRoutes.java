@@ -13,30 +13,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** A database's running statements and statement statistics. A sleeping database is not woken. */
-final class QueryRoutes {
+record QueryRoutes(Catalog catalog, Databases databases) {
 
     private static final int DEFAULT_LIMIT = 100;
-
-    private final Catalog catalog;
-    private final Databases databases;
-
-    QueryRoutes(ApiServices services) {
-        this.catalog = services.catalog();
-        this.databases = services.databases();
-    }
 
     List<Route> routes() {
         String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
         return List.of(
-                Route.of(HttpMethods.GET, all, this::list).query("limit"),
+                Route.get(all, this::list).query("limit"),
                 // A key that may stop the database may also cancel a statement.
-                Route.of(HttpMethods.POST, all + "/{query}/cancel", this::cancel)
-                        .needs(Permission.CAN_SCALE));
+                Route.post(all + "/{query}/cancel", this::cancel).needs(Permission.CAN_SCALE));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -55,7 +45,7 @@ final class QueryRoutes {
         json.put("running", seen.running().stream().map(QueryRoutes::running).toList());
         json.put("items", rows.stream().map(QueryRoutes::item).toList());
         json.put("limit", limit);
-        return Responses.json(StatusCodes.OK, json);
+        return Responses.ok(json);
     }
 
     private static Map<String, Object> running(RunningStatement statement) {

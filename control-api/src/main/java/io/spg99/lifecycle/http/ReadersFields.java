@@ -1,11 +1,12 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.ConnectionLines;
 import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
@@ -24,7 +25,7 @@ final class ReadersFields {
         List<ObjectNode> lacking =
                 databases.stream().filter(json -> !json.has(READ_DSN)).toList();
         lacking.forEach(json -> json.putNull(READ_DSN));
-        CompletionStage<Void> added = CompletableFuture.completedStage(null);
+        CompletionStage<Void> added = completedStage(null);
         for (List<ObjectNode> ofTenant : lacking.stream()
                 .filter(json -> json.path(DatabaseSetting.REPLICAS.field()).asInt() > 0)
                 .collect(Collectors.groupingBy(json -> json.path("tenant").asText()))

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.operation.Found;
@@ -8,33 +7,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** The SQL that a database requires for all branches of its branch keys. {@link BranchKeyRules} applies it. */
-final class RequiredScriptRoutes {
+record RequiredScriptRoutes(ApiServices services) {
 
     private static final String SQL = "sql";
-
-    private final ApiServices services;
-    private final Catalog catalog;
-
-    RequiredScriptRoutes(ApiServices services) {
-        this.services = services;
-        this.catalog = services.catalog();
-    }
 
     /** The script may contain secrets and decides who gets the rows, so it needs the permission to read the rows. */
     List<Route> routes() {
         String path = "/v2/tenants/{tenant}/dbs/{database}/required-script";
         return List.of(
-                Route.of(HttpMethods.GET, path, request -> databaseId(request).thenCompose(this::show))
+                Route.get(path, request -> databaseId(request).thenCompose(this::show))
                         .needs(Permission.CAN_CREATE_DB),
-                Route.of(HttpMethods.PUT, path, this::set)
+                Route.put(path, this::set)
                         .needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE)
                         .body(List.of(SQL)),
-                Route.of(HttpMethods.DELETE, path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE));
+                Route.delete(path, this::remove).needs(Permission.CAN_CREATE_DB, Permission.CAN_SCALE));
     }
 
     private CompletionStage<HttpResponse> set(ApiRequest request) {
@@ -53,19 +42,19 @@ final class RequiredScriptRoutes {
     }
 
     private CompletionStage<HttpResponse> store(String databaseId, Optional<String> script) {
-        return catalog.keyBranches().require(databaseId, script).thenCompose(done -> show(databaseId));
+        return services.catalog().keyBranches().require(databaseId, script).thenCompose(done -> show(databaseId));
     }
 
     private CompletionStage<HttpResponse> show(String databaseId) {
-        return catalog.keyBranches()
+        return services.catalog()
+                .keyBranches()
                 .requiredScript(databaseId)
                 .thenCombine(
-                        catalog.keyBranches().outdated(databaseId),
-                        (script, outdated) ->
-                                Responses.json(StatusCodes.OK, Map.of(SQL, script, "outdated_branches", outdated)));
+                        services.catalog().keyBranches().outdated(databaseId),
+                        (script, outdated) -> Responses.ok(Map.of(SQL, script, "outdated_branches", outdated)));
     }
 
     private CompletionStage<String> databaseId(ApiRequest request) {
-        return DatabaseRoutes.find(catalog, request).thenApply(Found::id);
+        return DatabaseRoutes.find(services.catalog(), request).thenApply(Found::id);
     }
 }

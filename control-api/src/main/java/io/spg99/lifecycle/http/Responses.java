@@ -1,7 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.model.Json;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -20,6 +20,10 @@ final class Responses {
 
     private Responses() {}
 
+    static HttpResponse ok(Object value) {
+        return json(StatusCodes.OK, value);
+    }
+
     static HttpResponse json(StatusCode status, Object value) {
         return json(status, ByteString.fromString(write(value)));
     }
@@ -36,17 +40,20 @@ final class Responses {
                 .withEntity(ContentTypes.APPLICATION_JSON, json);
     }
 
+    static HttpResponse page(Page<?> page, int limit, long offset) {
+        record Part(List<?> items, long total, int limit, long offset) {}
+        return ok(new Part(page.items(), page.total(), limit, offset));
+    }
+
     /** Answers with the newest entries of a list whose length is not counted. */
     static HttpResponse items(List<?> items, int limit) {
         record Newest(List<?> items, int limit) {}
-        return json(StatusCodes.OK, new Newest(items, limit));
+        return ok(new Newest(items, limit));
     }
 
     static HttpResponse error(ApiError error) {
-        Map<String, Object> body = new LinkedHashMap<>();
-        body.put("error", error.error());
-        body.put("message", String.valueOf(error.getMessage()));
-        body.put("details", error.details());
+        record Body(String error, String message, Map<String, ?> details) {}
+        Body body = new Body(error.error(), String.valueOf(error.getMessage()), error.details());
         HttpResponse response = json(error.status(), body);
         if (error.status().equals(StatusCodes.SERVICE_UNAVAILABLE)
                 || error.status().equals(StatusCodes.TOO_MANY_REQUESTS)) {
@@ -61,14 +68,9 @@ final class Responses {
 
     /** For a request that is answered while its work may still go on. */
     static HttpResponse outcomeUnknown(String cause) {
-        Map<String, Object> body = new LinkedHashMap<>();
-        body.put("error", "Unavailable");
-        body.put(
-                "message",
-                cause + ", so the outcome is unknown: check whether the request took effect before you retry");
-        body.put("details", Map.of());
-        body.put("outcome", "unknown");
-        return json(StatusCodes.SERVICE_UNAVAILABLE, body)
+        record Body(String error, String message, Map<String, ?> details, String outcome) {}
+        String message = cause + ", so the outcome is unknown: check whether the request took effect before you retry";
+        return json(StatusCodes.SERVICE_UNAVAILABLE, new Body("Unavailable", message, Map.of(), "unknown"))
                 .addHeader(RawHeader.create("Retry-After", String.valueOf(ApiError.RETRY_AFTER)));
     }
 

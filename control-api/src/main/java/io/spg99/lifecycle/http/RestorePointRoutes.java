@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Feature;
@@ -14,7 +16,6 @@ import io.spg99.lifecycle.preflight.Action;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.http.javadsl.model.HttpMethods;
@@ -22,39 +23,29 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Creates, lists, changes and deletes the restore points of a database. */
-final class RestorePointRoutes {
+record RestorePointRoutes(ApiServices services) {
 
     private static final String NAME = "name";
     private static final String AT = "at";
     private static final String EXPIRY = "expires_at";
 
-    private final ApiServices services;
-    private final Sources sources;
-
-    RestorePointRoutes(ApiServices services) {
-        this.services = services;
-        this.sources = services.sources();
-    }
-
     List<Route> routes() {
         String all = "/v2/tenants/{tenant}/dbs/{database}/restore-points";
         String one = all + "/{point}";
         return List.of(
-                Route.of(HttpMethods.GET, all, this::list),
-                Route.of(HttpMethods.POST, all, this::create)
-                        .needs(Permission.CAN_CREATE_DB)
-                        .body(List.of(NAME, AT, EXPIRY)),
-                Route.of(HttpMethods.GET, one, this::show),
+                Route.get(all, this::list),
+                Route.post(all, this::create).needs(Permission.CAN_CREATE_DB).body(List.of(NAME, AT, EXPIRY)),
+                Route.get(one, this::show),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .needs(Permission.CAN_DELETE)
                         .body(List.of(EXPIRY)),
-                Route.of(HttpMethods.DELETE, one, request -> askOne(request, PointRequest.Delete::new))
+                Route.delete(one, request -> askOne(request, PointRequest.Delete::new))
                         .needs(Permission.CAN_DELETE));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         return askExisting(request, new PointRequest.Show(Optional.empty()))
-                .thenApply(points -> Responses.json(StatusCodes.OK, new Page<>(points, points.size())));
+                .thenApply(points -> Responses.ok(new Page<>(points, points.size())));
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
@@ -65,7 +56,8 @@ final class RestorePointRoutes {
         Moment moment = FromField.moment(body, AT).orElse(Moment.NOW);
         Optional<Instant> expiry = body.expiry(EXPIRY);
         return DatabaseRoutes.findRow(services.catalog(), request)
-                .thenCompose(row -> sources.locate(Action.RESTORE_POINT, row, moment, AT)
+                .thenCompose(row -> services.sources()
+                        .locate(Action.RESTORE_POINT, row, moment, AT)
                         .thenCompose(source -> create(row, new PointRequest.Create(name, source, expiry))));
     }
 
@@ -100,7 +92,7 @@ final class RestorePointRoutes {
                 throw ApiError.notFound(
                         "the database has no restore point \"" + name + "\": GET …/restore-points lists its points");
             }
-            return Responses.json(StatusCodes.OK, points.getFirst());
+            return Responses.ok(points.getFirst());
         });
     }
 
@@ -109,11 +101,11 @@ final class RestorePointRoutes {
         Catalog catalog = services.catalog();
         return DatabaseRoutes.findRow(catalog, request)
                 .thenCompose(row -> catalog.requires(Feature.RESTORE_POINTS.format())
-                        .thenCompose(used -> used ? ask(row, question) : CompletableFuture.completedStage(List.of())));
+                        .thenCompose(used -> used ? ask(row, question) : completedStage(List.of())));
     }
 
     private CompletionStage<List<RestorePointView>> ask(DatabaseRow row, PointRequest request) {
-        return services.histories().points(row.spec().databaseId(), request).thenApply(reply -> switch (reply) {
+        return services.histories().points(row.id(), request).thenApply(reply -> switch (reply) {
             case HistoryReply.Points found -> found.points();
             case HistoryReply.NoSuchPoint none -> List.of();
             default -> throw Sources.refusal(row, reply);

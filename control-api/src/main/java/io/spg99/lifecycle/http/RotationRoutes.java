@@ -1,45 +1,32 @@
 package io.spg99.lifecycle.http;
 
-import io.spg99.lifecycle.catalog.Permission;
-import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.http.KeyRotation.CaStep;
 import io.spg99.lifecycle.http.KeyRotation.Status;
+import io.spg99.lifecycle.operation.Rights;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Rotation of the master key and of the CA. A request that is answered with 202 continues when it is sent again. */
-final class RotationRoutes {
+record RotationRoutes(Optional<KeyRotation> rotation) {
 
     private static final List<String> STEPS =
             Stream.of(CaStep.values()).map(CaStep::word).toList();
 
-    private final Optional<KeyRotation> rotation;
-
-    RotationRoutes(Optional<KeyRotation> rotation) {
-        this.rotation = rotation;
-    }
-
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/rotation", this::status).accountWide(),
-                Route.of(HttpMethods.POST, "/v2/rotation/master-key", this::masterKey)
-                        .accountWide()
-                        .needs(Permission.values())
+                Route.get("/v2/rotation", this::status).accountWide(),
+                Route.post("/v2/rotation/master-key", this::masterKey)
+                        .forAdmins()
                         .body(List.of("replaces")),
-                Route.of(HttpMethods.POST, "/v2/rotation/ca", this::ca)
-                        .accountWide()
-                        .needs(Permission.values())
-                        .body(List.of("step")));
+                Route.post("/v2/rotation/ca", this::ca).forAdmins().body(List.of("step")));
     }
 
     private CompletionStage<HttpResponse> status(ApiRequest request) {
-        return rotation(request).status().thenApply(status -> Responses.json(StatusCodes.OK, status));
+        return rotation(request).status().thenApply(status -> Responses.ok(status));
     }
 
     private CompletionStage<HttpResponse> masterKey(ApiRequest request) {
@@ -55,8 +42,8 @@ final class RotationRoutes {
         return answer(rotation(request)
                 .rotateCa(request.body()
                         .word("step", RotationRoutes::step, STEPS)
-                        .orElseThrow(() -> ApiError.badField(
-                                "step", "field \"step\" is missing: give one of " + String.join(", ", STEPS)))));
+                        .orElseThrow(
+                                () -> ApiError.field("step", "is missing: give one of " + String.join(", ", STEPS)))));
     }
 
     private static Optional<CaStep> step(String word) {
@@ -66,11 +53,8 @@ final class RotationRoutes {
     }
 
     private KeyRotation rotation(ApiRequest request) {
-        if (request.key().scope() != Scope.GLOBAL) {
-            throw ApiError.forbidden(
-                    "only a global API key can rotate the platform's keys: use one with scope global",
-                    Map.of("scope", request.key().scope().word()));
-        }
+        Rights.requireGlobal(
+                request.asCaller(), "only a global API key can rotate the platform's keys: use one with scope global");
         return rotation.orElseThrow(() -> ApiError.conflict("this API runs without a node, so it has no keys"));
     }
 

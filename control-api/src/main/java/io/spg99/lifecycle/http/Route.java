@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpMethod;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /**
@@ -53,6 +54,22 @@ record Route(
         return new Route(method, pattern, Access.KEY, Set.of(), List.of(), Optional.empty(), false, false, handler);
     }
 
+    static Route get(String pattern, Handler handler) {
+        return of(HttpMethods.GET, pattern, handler);
+    }
+
+    static Route post(String pattern, Handler handler) {
+        return of(HttpMethods.POST, pattern, handler);
+    }
+
+    static Route put(String pattern, Handler handler) {
+        return of(HttpMethods.PUT, pattern, handler);
+    }
+
+    static Route delete(String pattern, Handler handler) {
+        return of(HttpMethods.DELETE, pattern, handler);
+    }
+
     Route open() {
         return new Route(method, pattern, Access.OPEN, needs, query, body, isRaw, mayBeEmpty, handler);
     }
@@ -68,6 +85,11 @@ record Route(
      */
     Route forBranchKeys() {
         return new Route(method, pattern, Access.BRANCH_KEY, needs, query, body, isRaw, mayBeEmpty, handler);
+    }
+
+    /** Only for keys that may do everything in their account. */
+    Route forAdmins() {
+        return accountWide().needs(Permission.values());
     }
 
     Route needs(Permission... permissions) {

@@ -1,28 +1,26 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists the settings of a database. The Console builds its form from them, and {@code apply} reads the defaults. */
 record SettingRoutes(ApiSettings platform) {
 
     List<Route> routes() {
-        return List.of(
-                Route.of(HttpMethods.GET, "/v2/database-settings", this::list).forBranchKeys());
+        return List.of(Route.get("/v2/database-settings", this::list).forBranchKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         List<?> items = DatabaseSetting.ALL.stream().map(this::describe).toList();
-        return CompletableFuture.completedStage(Responses.json(StatusCodes.OK, Map.of("items", items)));
+        return completedStage(Responses.ok(Map.of("items", items)));
     }
 
     private Map<String, Object> describe(DatabaseSetting setting) {
@@ -30,16 +28,8 @@ record SettingRoutes(ApiSettings platform) {
         List<String> choices = type instanceof ValueType.Choice choice ? choice.words() : List.of();
         Optional<String> reset =
                 Optional.of(platform.initialValue(setting)).filter(value -> !value.equals(DatabaseSetting.DERIVED));
-        return Map.of(
-                "name",
-                setting.field(),
-                "form",
-                type.placeholder(),
-                "choices",
-                choices,
-                "default",
-                reset,
-                "fixed",
-                setting.is(Rule.Trait.FIXED));
+        String form = type.placeholder();
+        boolean fixed = setting.is(Rule.Trait.FIXED);
+        return Map.of("name", setting.field(), "form", form, "choices", choices, "default", reset, "fixed", fixed);
     }
 }

@@ -115,9 +115,9 @@ final class SqlBody {
     /** A zero would end the text early in PostgreSQL's protocol, and half a surrogate pair would arrive as "?". */
     private static String sendable(String field, String text) {
         if (text.codePoints().anyMatch(c -> c == 0 || Character.getType(c) == Character.SURROGATE)) {
-            throw ApiError.badField(
+            throw ApiError.field(
                     field,
-                    "field \"" + field + "\" has a zero character or half of a surrogate pair, which PostgreSQL's text"
+                    "has a zero character or half of a surrogate pair, which PostgreSQL's text"
                             + " cannot hold: remove it, or send the value as bytea");
         }
         return text;
@@ -125,10 +125,7 @@ final class SqlBody {
 
     private static void checkCount(String field, int statements) {
         if (statements > SqlWork.MAX_STATEMENTS) {
-            throw ApiError.badField(
-                    field,
-                    "field \"" + field + "\" has more than " + SqlWork.MAX_STATEMENTS
-                            + " statements: send them in parts");
+            throw ApiError.field(field, "has more than " + SqlWork.MAX_STATEMENTS + " statements: send them in parts");
         }
     }
 
@@ -152,7 +149,7 @@ final class SqlBody {
     private boolean flag(String field) {
         JsonNode value = body.path(field);
         if (!value.isMissingNode() && !value.isBoolean()) {
-            throw ApiError.badField(field, "field \"" + field + "\" must be true or false");
+            throw ApiError.field(field, "must be true or false");
         }
         return value.booleanValue();
     }

@@ -1,12 +1,13 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.lifecycle.catalog.KeptAnswers;
 import io.spg99.lifecycle.catalog.KeptAnswers.Begun;
 import io.spg99.lifecycle.sql.SqlErrors;
 import io.spg99.lifecycle.sql.SqlOutcome;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
@@ -58,7 +59,7 @@ final class SqlIdempotency {
     CompletionStage<Done> claim(SqlBody body, Duration longest) {
         Optional<String> key = Idempotency.key(request);
         if (key.isEmpty()) {
-            return CompletableFuture.completedStage(Done.getInstance());
+            return completedStage(Done.getInstance());
         }
         if (request.caller().isEmpty()) {
             throw ApiError.badField(
@@ -86,7 +87,7 @@ final class SqlIdempotency {
     CompletionStage<HttpResponse> settle(SqlOutcome outcome, HttpResponse response) {
         Optional<String> key = claimed;
         if (key.isEmpty()) {
-            return CompletableFuture.completedStage(response);
+            return completedStage(response);
         }
         CompletionStage<Done> stored =
                 mayHaveCommitted(outcome) ? keep(key.get(), response) : answers.forget(request.key(), key.get());

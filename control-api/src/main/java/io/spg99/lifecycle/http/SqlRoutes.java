@@ -86,7 +86,7 @@ final class SqlRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.POST, "/sql", this::runAsNamed)
+                Route.post("/sql", this::runAsNamed)
                         .open()
                         .body(List.of(
                                 SqlBody.QUERY,
@@ -96,7 +96,7 @@ final class SqlRoutes {
                                 SqlBody.REPLICA,
                                 SqlBody.MIN_LSN))
                         .raw(),
-                Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
+                Route.post("/v2/tenants/{tenant}/dbs/{database}/sql", this::runAsTenant)
                         .needs(Permission.CAN_CREATE_DB)
                         .query(ENFORCE_READ_ONLY)
                         .body(List.of(
@@ -121,7 +121,7 @@ final class SqlRoutes {
         return List.of(
                 Route.of(HttpMethods.OPTIONS, "/sql", this::allow).open(),
                 // Clients name the address that they think they are connected with.
-                Route.of(HttpMethods.GET, "/v2", this::tunnel).open().query("address"));
+                Route.get("/v2", this::tunnel).open().query("address"));
     }
 
     private CompletionStage<HttpResponse> allow(ApiRequest request) {
@@ -155,17 +155,12 @@ final class SqlRoutes {
 
     /** The login of the tenant that the path names. If there is none, the request's body is discarded. */
     CompletionStage<SqlLogin> tenantLogin(ApiRequest request) {
+        Map<String, String> name = Map.of("application_name", request.fromConsole() ? "spg99_console" : "spg99_http");
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
-                .thenApply(found -> found.map(credentials -> new SqlLogin(
-                                        credentials.pgUser(),
-                                        credentials.password(),
-                                        request.path("database"),
-                                        Map.of(
-                                                "application_name",
-                                                request.fromConsole() ? "spg99_console" : "spg99_http"))
-                                .with(clientOption(request.address())))
-                        .orElseThrow(Refused::noTenant))
+                .thenApply(found -> found.orElseThrow(Refused::noTenant))
+                .thenApply(owner -> new SqlLogin(owner.pgUser(), owner.password(), request.path("database"), name)
+                        .with(clientOption(request.address())))
                 .exceptionallyCompose(failure -> refuse(request, failure));
     }
 
@@ -236,8 +231,7 @@ final class SqlRoutes {
         AuditedRequest.replayed(request.http());
         return TenantRoutes.find(catalog, request)
                 .thenCompose(tenant -> catalog.databases().find(tenant.id(), request.path("database")))
-                .thenAccept(found -> found.ifPresent(
-                        database -> egress.chargeTo(database.spec().databaseId())));
+                .thenAccept(found -> found.ifPresent(database -> egress.chargeTo(database.id())));
     }
 
     /** PostgreSQL's protocol in binary messages, for {@code Pool} and {@code Client} of the same package. */

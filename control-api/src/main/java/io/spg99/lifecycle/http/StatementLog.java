@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.failedStage;
+
 import io.spg99.lifecycle.catalog.AuditEntry;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.model.Json;
@@ -14,7 +16,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -56,8 +57,7 @@ record StatementLog(AuditRecorder audit, OperationLog events) {
     }
 
     private <T> CompletionStage<T> refused(Audited statement, ApiError error, Refusal refusal) {
-        return audit.store(entry(statement, Optional.of(error)), false)
-                .thenCompose(stored -> CompletableFuture.failedStage(refusal));
+        return audit.store(entry(statement, Optional.of(error)), false).thenCompose(stored -> failedStage(refusal));
     }
 
     private static AuditEntry entry(Audited statement, Optional<ApiError> error) {

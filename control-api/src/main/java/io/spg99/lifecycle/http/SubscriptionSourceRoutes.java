@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /**
  * Tells whether the operator allows subscriptions to a host, before there is a database that could try it. The answer
@@ -32,8 +30,7 @@ final class SubscriptionSourceRoutes {
     }
 
     List<Route> routes() {
-        return List.of(Route.of(HttpMethods.GET, "/v2/subscription-source", this::check)
-                .query("host"));
+        return List.of(Route.get("/v2/subscription-source", this::check).query("host"));
     }
 
     private CompletionStage<HttpResponse> check(ApiRequest request) {
@@ -43,7 +40,7 @@ final class SubscriptionSourceRoutes {
         }
         return Blocking.run(task -> Thread.ofPlatform().daemon().start(task), () -> verdict(host))
                 .whenComplete((verdict, failure) -> free.release())
-                .thenApply(verdict -> Responses.json(StatusCodes.OK, verdict));
+                .thenApply(verdict -> Responses.ok(verdict));
     }
 
     private Verdict verdict(String host) {

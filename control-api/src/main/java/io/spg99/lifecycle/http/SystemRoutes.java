@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.lifecycle.model.Json;
@@ -11,36 +13,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.util.ByteString;
 
 /** What needs no key: health, metrics, the CA's certificate, and the API's own description. */
-final class SystemRoutes {
+record SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
 
     private static final ByteString OPEN_API = withSettings("openapi.json");
 
-    private final Health health;
-    private final PrometheusMeterRegistry meters;
-    private final Supplier<String> ca;
-
-    SystemRoutes(Health health, PrometheusMeterRegistry meters, Supplier<String> ca) {
-        this.health = health;
-        this.meters = meters;
-        this.ca = ca;
-    }
-
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/health", this::health).open().query("probe"),
-                Route.of(HttpMethods.GET, "/v2/openapi.json", this::description).open(),
-                Route.of(HttpMethods.GET, "/v2/ca.crt", this::ca).open(),
-                Route.of(HttpMethods.GET, "/metrics", this::metrics).open());
+                Route.get("/v2/health", this::health).open().query("probe"),
+                Route.get("/v2/openapi.json", this::description).open(),
+                Route.get("/v2/ca.crt", this::ca).open(),
+                Route.get("/metrics", this::metrics).open());
     }
 
     static byte[] openApi() {
@@ -64,7 +54,7 @@ final class SystemRoutes {
     private CompletionStage<HttpResponse> health(ApiRequest request) {
         String probe = request.query("probe").orElse("ready");
         if (!probe.equals("ready") && !probe.equals("live")) {
-            throw ApiError.badField("probe", "query parameter \"probe\" must be live or ready");
+            throw ApiError.parameter("probe", "must be live or ready");
         }
         SortedMap<String, Health.RoleHealth> roles = health.roles();
         boolean live = roles.values().stream().allMatch(Health.RoleHealth::live);
@@ -81,22 +71,20 @@ final class SystemRoutes {
         json.put("ready", ready);
         json.put("roles", roles);
         boolean good = probe.equals("live") ? live : ready;
-        return CompletableFuture.completedStage(
-                Responses.json(good ? StatusCodes.OK : StatusCodes.SERVICE_UNAVAILABLE, json));
+        return completedStage(Responses.json(good ? StatusCodes.OK : StatusCodes.SERVICE_UNAVAILABLE, json));
     }
 
     private CompletionStage<HttpResponse> description(ApiRequest request) {
-        return CompletableFuture.completedStage(
-                HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, OPEN_API));
+        return completedStage(HttpResponse.create().withEntity(ContentTypes.APPLICATION_JSON, OPEN_API));
     }
 
     private CompletionStage<HttpResponse> ca(ApiRequest request) {
-        return CompletableFuture.completedStage(HttpResponse.create()
+        return completedStage(HttpResponse.create()
                 .withEntity(ContentTypes.parse("application/x-pem-file"), ByteString.fromString(ca.get())));
     }
 
     private CompletionStage<HttpResponse> metrics(ApiRequest request) {
-        return CompletableFuture.completedStage(HttpResponse.create()
+        return completedStage(HttpResponse.create()
                 .withEntity(
                         ContentTypes.parse("text/plain; version=0.0.4; charset=utf-8"),
                         ByteString.fromString(meters.scrape())));

@@ -31,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.slf4j.Logger;
@@ -67,10 +66,10 @@ final class TableRestoreRoutes {
     List<Route> routes() {
         String list = "/v2/tenants/{tenant}/dbs/{database}/table-restores";
         return List.of(
-                Route.of(HttpMethods.POST, list, this::restore)
+                Route.post(list, this::restore)
                         .needs(Permission.CAN_CREATE_DB)
                         .body(List.of(TABLE, AT, AS, ALLOW_PUBLISHED)),
-                Route.of(HttpMethods.GET, list + "/{restore}", this::show).needs(Permission.CAN_CREATE_DB));
+                Route.get(list + "/{restore}", this::show).needs(Permission.CAN_CREATE_DB));
     }
 
     private CompletionStage<HttpResponse> restore(ApiRequest request) {
@@ -175,10 +174,8 @@ final class TableRestoreRoutes {
     private CompletionStage<HttpResponse> show(ApiRequest request) {
         return DatabaseRoutes.find(services.catalog(), request)
                 .thenCompose(found -> rows.find(found.id(), request.path("restore"), SILENCE))
-                .thenApply(found -> Responses.json(
-                        StatusCodes.OK,
-                        json(found.orElseThrow(() ->
-                                ApiError.notFound("this database has no such table restore: their results are kept for "
-                                        + OperationRows.KEPT_DAYS + " days")))));
+                .thenApply(found -> Responses.ok(json(found.orElseThrow(
+                        () -> ApiError.notFound("this database has no such table restore: their results are kept for "
+                                + OperationRows.KEPT_DAYS + " days")))));
     }
 }

@@ -1,9 +1,10 @@
 package io.spg99.lifecycle.http;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
-import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.ConnectionLines;
@@ -17,9 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
@@ -41,23 +40,18 @@ final class TenantRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.POST, "/v2/tenants", this::create)
+                Route.post("/v2/tenants", this::create)
                         .accountWide()
                         .needs(Permission.CAN_CREATE_TENANT)
                         .body(List.of("name")),
-                Route.of(HttpMethods.GET, "/v2/tenants", this::list)
-                        .forBranchKeys()
-                        .query("limit", "offset"),
-                Route.of(HttpMethods.GET, "/v2/tenants/{tenant}", this::get),
-                Route.of(HttpMethods.PUT, "/v2/tenants/{tenant}", this::ensure)
-                        .accountWide()
-                        .needs(Permission.CAN_CREATE_TENANT),
-                Route.of(HttpMethods.DELETE, "/v2/tenants/{tenant}", this::delete)
+                Route.get("/v2/tenants", this::list).forBranchKeys().query("limit", "offset"),
+                Route.get("/v2/tenants/{tenant}", this::get),
+                Route.put("/v2/tenants/{tenant}", this::ensure).accountWide().needs(Permission.CAN_CREATE_TENANT),
+                Route.delete("/v2/tenants/{tenant}", this::delete)
                         .rightsOf(Use.DELETE_TENANT)
                         .query("cascade", DeletedDatabases.PURGE),
-                Route.of(HttpMethods.GET, "/v2/tenants/{tenant}/credentials", this::credentials)
-                        .needs(Permission.CAN_CREATE_DB),
-                Route.of(HttpMethods.POST, "/v2/tenants/{tenant}/credentials/rotate", this::rotate)
+                Route.get("/v2/tenants/{tenant}/credentials", this::credentials).needs(Permission.CAN_CREATE_DB),
+                Route.post("/v2/tenants/{tenant}/credentials/rotate", this::rotate)
                         .needs(Permission.CAN_CREATE_DB));
     }
 
@@ -80,9 +74,8 @@ final class TenantRoutes {
                 name,
                 () -> catalog.tenants()
                         .find(name)
-                        .thenCompose(found -> found.isPresent()
-                                ? CompletableFuture.completedStage(Responses.json(StatusCodes.OK, json(found.get())))
-                                : create(name)));
+                        .thenCompose(found ->
+                                found.isPresent() ? completedStage(Responses.ok(json(found.get()))) : create(name)));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -90,30 +83,11 @@ final class TenantRoutes {
         long offset = request.offset();
         return catalog.tenants()
                 .list(request.key().tenantId(), limit, offset)
-                .thenApply(page -> Responses.json(
-                        StatusCodes.OK,
-                        page(
-                                new Page<>(
-                                        page.items().stream()
-                                                .map(TenantRoutes::json)
-                                                .toList(),
-                                        page.total()),
-                                limit,
-                                offset)));
-    }
-
-    /** A list's form. */
-    static Map<String, Object> page(Page<?> page, int limit, long offset) {
-        Map<String, Object> json = new LinkedHashMap<>();
-        json.put("items", page.items());
-        json.put("total", page.total());
-        json.put("limit", limit);
-        json.put("offset", offset);
-        return json;
+                .thenApply(page -> Responses.page(page.map(TenantRoutes::json), limit, offset));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return find(catalog, request).thenApply(tenant -> Responses.json(StatusCodes.OK, json(tenant)));
+        return find(catalog, request).thenApply(tenant -> Responses.ok(json(tenant)));
     }
 
     /** The tenant that the path names; fails with 404, also if the request's key does not see it. */
@@ -124,13 +98,13 @@ final class TenantRoutes {
     private CompletionStage<HttpResponse> credentials(ApiRequest request) {
         return find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().credentials(tenant.id()))
-                .thenApply(found -> Responses.json(StatusCodes.OK, json(found.orElseThrow(Refused::noTenant))));
+                .thenApply(found -> Responses.ok(json(found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> rotate(ApiRequest request) {
         return find(catalog, request)
                 .thenCompose(tenant -> catalog.tenants().rotate(tenant.id()))
-                .thenApply(found -> Responses.json(StatusCodes.OK, json(found.orElseThrow(Refused::noTenant))));
+                .thenApply(found -> Responses.ok(json(found.orElseThrow(Refused::noTenant))));
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
@@ -148,13 +122,8 @@ final class TenantRoutes {
     }
 
     private static Map<String, Object> json(DatabaseView deleted) {
-        return Map.of(
-                "id",
-                deleted.id(),
-                "name",
-                deleted.name(),
-                "purge_at",
-                deleted.history().purgeAt());
+        Optional<?> purgeAt = deleted.history().purgeAt();
+        return Map.of("id", deleted.id(), "name", deleted.name(), "purge_at", purgeAt);
     }
 
     private static Map<String, Object> json(Tenant tenant) {

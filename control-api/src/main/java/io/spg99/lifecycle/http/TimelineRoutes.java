@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Lists, adopts and deletes the timelines in the bucket that no database uses. */
 final class TimelineRoutes {
@@ -43,12 +41,12 @@ final class TimelineRoutes {
 
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/timelines/unknown", this::list).accountWide(),
-                Route.of(HttpMethods.POST, "/v2/timelines/{timeline}/adopt", this::adopt)
+                Route.get("/v2/timelines/unknown", this::list).accountWide(),
+                Route.post("/v2/timelines/{timeline}/adopt", this::adopt)
                         .accountWide()
                         .needs(Permission.CAN_CREATE_DB)
                         .body(ADOPT),
-                Route.of(HttpMethods.DELETE, "/v2/timelines/{timeline}", this::delete)
+                Route.delete("/v2/timelines/{timeline}", this::delete)
                         .accountWide()
                         .needs(Permission.CAN_DELETE));
     }
@@ -63,15 +61,7 @@ final class TimelineRoutes {
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
-        return timelines(request)
-                .list()
-                .thenApply(page -> Responses.json(
-                        StatusCodes.OK,
-                        Map.of(
-                                "items",
-                                page.items().stream().map(TimelineRoutes::json).toList(),
-                                "total",
-                                page.total())));
+        return timelines(request).list().thenApply(page -> Responses.ok(page.map(TimelineRoutes::json)));
     }
 
     private CompletionStage<HttpResponse> adopt(ApiRequest request) {
@@ -99,7 +89,7 @@ final class TimelineRoutes {
     }
 
     private CompletionStage<HttpResponse> delete(ApiRequest request) {
-        return timelines(request).delete(id(request)).thenApply(gone -> Responses.json(StatusCodes.OK, json(gone)));
+        return timelines(request).delete(id(request)).thenApply(gone -> Responses.ok(json(gone)));
     }
 
     /** Such a timeline can have any tenant's data. */

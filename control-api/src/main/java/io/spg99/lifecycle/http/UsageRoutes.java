@@ -2,12 +2,11 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Account;
 import io.spg99.lifecycle.catalog.Catalog;
-import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Plan;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.UsageRows;
 import io.spg99.lifecycle.catalog.UsageRows.OfDatabase;
-import java.time.Clock;
+import io.spg99.lifecycle.operation.Rights;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -19,12 +18,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** What was used, and how much the plan allows. */
-final class UsageRoutes {
+record UsageRoutes(Catalog catalog) {
 
     /** Also bounds the days in one answer. */
     private static final Duration LONGEST = Duration.ofDays(400);
@@ -33,39 +30,27 @@ final class UsageRoutes {
 
     private static final long GIB = 1L << 30;
 
-    private final Catalog catalog;
-    private final Clock clock = Clock.systemUTC();
-
-    UsageRoutes(ApiServices services) {
-        this.catalog = services.catalog();
-    }
-
     List<Route> routes() {
         return List.of(
-                Route.of(HttpMethods.GET, "/v2/account/usage", this::get).query("from", "to", "limit"),
-                Route.of(HttpMethods.POST, "/v2/account/plan", this::choose)
-                        .accountWide()
-                        .needs(Permission.values())
-                        .body(List.of("plan")));
+                Route.get("/v2/account/usage", this::get).query("from", "to", "limit"),
+                Route.post("/v2/account/plan", this::choose).forAdmins().body(List.of("plan")));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         Instant from = request.time("from").orElseGet(catalog.usage()::month).truncatedTo(ChronoUnit.HOURS);
-        Instant to = request.time("to").orElseGet(clock::instant);
+        Instant to = request.time("to").orElseGet(Instant::now);
         Instant end = to.truncatedTo(ChronoUnit.HOURS).equals(to)
                 ? to
                 : to.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);
         if (!from.isBefore(end) || Duration.between(from, end).compareTo(LONGEST) > 0) {
-            throw ApiError.badField(
-                    "from", "query parameter \"from\" must be before \"to\", by " + LONGEST.toDays() + " days at most");
+            throw ApiError.parameter("from", "must be before \"to\", by " + LONGEST.toDays() + " days at most");
         }
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
         return catalog.usage()
                 .read(request.key().tenantId(), from, end)
                 .thenCombine(
                         catalog.account(),
-                        (usage, account) ->
-                                Responses.json(StatusCodes.OK, json(usage, from, end, limit, plan(request, account))));
+                        (usage, account) -> Responses.ok(json(usage, from, end, limit, plan(request, account))));
     }
 
     /** Returns the account's plan, unless the key is limited to one tenant. */
@@ -152,17 +137,10 @@ final class UsageRoutes {
 
     /** Only the operator's global key may change the plan, so that users cannot raise their own limits. */
     private CompletionStage<HttpResponse> choose(ApiRequest request) {
-        if (request.key().scope() != Scope.GLOBAL) {
-            throw ApiError.forbidden(
-                    "this API key cannot change the plan: use an API key with scope global",
-                    Map.of("scope", request.key().scope().word()));
-        }
-        Plan plan = request.body()
-                .word(
-                        "plan",
-                        Plan::parse,
-                        Arrays.stream(Plan.values()).map(Plan::word).toList())
-                .orElseThrow(() -> JsonBody.missing("plan"));
+        Rights.requireGlobal(
+                request.asCaller(), "this API key cannot change the plan: use an API key with scope global");
+        List<String> plans = Arrays.stream(Plan.values()).map(Plan::word).toList();
+        Plan plan = request.body().word("plan", Plan::parse, plans).orElseThrow(() -> JsonBody.missing("plan"));
         return catalog.usage()
                 .choose(plan)
                 .thenCompose(done -> catalog.account())

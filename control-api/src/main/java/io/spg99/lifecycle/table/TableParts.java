@@ -5,7 +5,7 @@ import java.sql.SQLException;
 import java.util.regex.Pattern;
 
 /** Gives the filled copy its sequences, defaults, constraints, indexes and comments. */
-final class TableParts {
+record TableParts(OwnerSession source, OwnerSession target, TableName copy, Omissions omissions) {
 
     /** The columns of the table {@code t} that count with a sequence of their own: identity and serial ones. */
     private static final String COUNTERS = """
@@ -64,18 +64,6 @@ final class TableParts {
     private record Counter(String column, String identity, String type, String options, String sequence) {}
 
     private record Part(String kind, String name, String statement, boolean safe) {}
-
-    private final OwnerSession source;
-    private final OwnerSession target;
-    private final TableName copy;
-    private final Omissions omissions;
-
-    TableParts(OwnerSession source, OwnerSession target, TableName copy, Omissions omissions) {
-        this.source = source;
-        this.target = target;
-        this.copy = copy;
-        this.omissions = omissions;
-    }
 
     void copyFrom(OldTable table) throws SQLException {
         for (Counter counter : source.list(

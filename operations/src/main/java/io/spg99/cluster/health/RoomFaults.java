@@ -15,8 +15,10 @@ import java.util.Map;
 /**
  * Finds that the compute nodes lack memory. A starting server is charged more than it will use, so the room changes
  * quickly during a burst of wakes. A fault therefore begins late and ends late. The class is immutable.
+ *
+ * @param refusals the latest count of refused wakes, by the name of the node
  */
-final class RoomFaults {
+record RoomFaults(Map<Kind, Cause> causes, Map<String, Long> refusals) {
 
     static final RoomFaults NONE = new RoomFaults(Map.of(), Map.of());
 
@@ -34,16 +36,6 @@ final class RoomFaults {
 
     /** @param fault as it was at {@code last} */
     private record Cause(Fault fault, Instant first, Instant last, boolean counts) {}
-
-    private final Map<Kind, Cause> causes;
-
-    /** The latest count of refused wakes, by the name of the node. */
-    private final Map<String, Long> refusals;
-
-    private RoomFaults(Map<Kind, Cause> causes, Map<String, Long> refusals) {
-        this.causes = causes;
-        this.refusals = refusals;
-    }
 
     RoomFaults next(List<ClusterNode> nodes, Instant now) {
         Map<String, Long> counted = new HashMap<>();

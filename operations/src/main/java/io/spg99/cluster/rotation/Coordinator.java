@@ -23,35 +23,23 @@ import java.util.stream.Collectors;
 /**
  * Asks the nodes for their keys, carries out the plan that follows from the answers, and repeats that until the plan is
  * to wait or to stop. It remembers nothing, so any control node can continue what another has begun.
+ *
+ * @param reseal is {@link PlatformKeyRows#replaceMasterKey}
+ * @param recordCa is {@link PlatformKeyRows#replaceCa}
+ * @param threads must not be bounded, because tasks wait for each other
  */
-final class Coordinator implements KeyRotation {
+record Coordinator(
+        Peers peers,
+        BiFunction<String, String, CompletionStage<?>> reseal,
+        Function<String, CompletionStage<?>> recordCa,
+        Executor threads)
+        implements KeyRotation {
 
     /** More rounds than any step needs, unless other requests work against this one. */
     private static final int MOST_ROUNDS = 12;
 
     /** @param silent the nodes that are not in {@code states} */
     private record Survey(SortedMap<String, KeyState> states, List<Wait> silent) {}
-
-    private final Peers peers;
-    private final BiFunction<String, String, CompletionStage<?>> reseal;
-    private final Function<String, CompletionStage<?>> recordCa;
-    private final Executor threads;
-
-    /**
-     * @param reseal is {@link PlatformKeyRows#replaceMasterKey}
-     * @param recordCa is {@link PlatformKeyRows#replaceCa}
-     * @param threads must not be bounded, because tasks wait for each other
-     */
-    Coordinator(
-            Peers peers,
-            BiFunction<String, String, CompletionStage<?>> reseal,
-            Function<String, CompletionStage<?>> recordCa,
-            Executor threads) {
-        this.peers = peers;
-        this.reseal = reseal;
-        this.recordCa = recordCa;
-        this.threads = threads;
-    }
 
     @Override
     public CompletionStage<Status> status() {

@@ -28,8 +28,10 @@ import java.util.stream.Collectors;
  * their xmax. The rows are spread over many buckets by their hash, and a bucket with such a row is not compared. A
  * wrong value changes two buckets, so it hides only if both have such a row. A bulk update can put one into every
  * bucket, so {@link Buckets} requires a least coverage.
+ *
+ * @param here a session of the target in auto-commit mode
  */
-final class LiveComparison {
+record LiveComparison(Link link, Target target, Connection here) {
 
     /** A subtransaction's ID is above its parent's, so the oldest transaction that has ended is a lower bound. */
     private static final String OLDEST_ENDED = """
@@ -51,17 +53,6 @@ final class LiveComparison {
      * @param undecided the tables and partitions that were written too much to be compared
      */
     record Result(List<String> different, List<Table> undecided) {}
-
-    private final Link link;
-    private final Target target;
-    private final Connection here;
-
-    /** @param here a session of the target in auto-commit mode */
-    LiveComparison(Link link, Target target, Connection here) {
-        this.link = link;
-        this.target = target;
-        this.here = here;
-    }
 
     /** Repeats the comparison of each table that is not equal, because a TRUNCATE or a bulk update can disturb one. */
     Result run(List<Table> tables, Progress progress) throws SQLException {

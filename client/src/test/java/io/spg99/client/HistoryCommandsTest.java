@@ -56,7 +56,7 @@ class HistoryCommandsTest {
     }
 
     private Json branch(String name, String parent) {
-        return add(name).with("parent", parent).with("parent_id", "acme" + parent);
+        return add(name).with("parent", parent).with("parent_id", "id-" + parent);
     }
 
     private Outcome run(String line) {

@@ -539,4 +539,21 @@ class HttpApiTest {
         BindException clear = assertInstanceOf(BindException.class, failed.getCause());
         assertTrue(String.valueOf(clear.getMessage()).contains("choose another port"));
     }
+
+    @Test
+    void anErrorSaysInItsDetailsWhatIsMissingOrUnknown() {
+        assertEquals(
+                "tenant",
+                get("/v2/tenants/nobody/dbs/app").json().at("/details/missing").asText());
+        assertEquals(
+                "api_key", get("/v2/keys/nothing").json().at("/details/missing").asText());
+        assertTrue(post(ENABLED, "/v2/tenants", "{\"colour\":1}")
+                .json()
+                .at("/details/unknown")
+                .asBoolean());
+        assertTrue(post(ENABLED, "/v2/tenants", "{\"name\":1}")
+                .json()
+                .at("/details/unknown")
+                .isMissingNode());
+    }
 }

@@ -15,12 +15,22 @@ final class KeptDatabases {
     /** Returns a tenant's kept databases, the last deleted first; none if the server or the key cannot list them. */
     static List<Json> of(Api api, String tenant) {
         String list = Api.query(Api.path("v2", "tenants", tenant, "dbs"), "deleted", "true");
-        return api.send("GET", Api.query(Api.path("v2", "tenants", tenant, "dbs"), "deleted", "true", "limit", "1"), "")
-                        .good()
+        return firstPage(api, tenant).isPresent()
                 ? api.all(list).stream()
                         .filter(database -> !database.isNull(PURGE_AT))
                         .toList()
                 : List.of();
+    }
+
+    /** Returns why the tenant gets no new database, if its deleted ones take too much storage. */
+    static Optional<String> whyNoRoom(Api api, String tenant) {
+        return firstPage(api, tenant).map(page -> page.text("creation_refused")).filter(reason -> !reason.isEmpty());
+    }
+
+    private static Optional<Json> firstPage(Api api, String tenant) {
+        Api.Answer answer = api.send(
+                "GET", Api.query(Api.path("v2", "tenants", tenant, "dbs"), "deleted", "true", "limit", "1"), "");
+        return answer.good() ? Optional.of(Json.parse(answer.text())) : Optional.empty();
     }
 
     /** Returns a sentence if a deleted database had this name, because a new one under that name is empty. */
@@ -29,7 +39,8 @@ final class KeptDatabases {
                 .filter(database -> database.text("name").equals(name.database()))
                 .findFirst()
                 .map(database ->
-                        "The new %1$s is empty. A deleted one is kept until %2$s, and 'spg99 db undelete %1$s --name NAME' brings that back."
+                        ("The new %1$s is empty. A deleted one is kept until %2$s: 'spg99 db undelete %1$s' brings it back,"
+                                        + " with --name and --tenant for names that are taken by then.")
                                 .formatted(name, until(database)));
     }
 

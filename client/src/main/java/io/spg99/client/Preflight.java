@@ -20,6 +20,13 @@ final class Preflight {
         }
         api.find("/v2/keys/current").ifPresent(key -> changes.forEach(change -> checkRights(api, key, change)));
         checkPlan(api, changes);
+        changes.stream()
+                .filter(change -> change.kind() == Kind.CREATE_DATABASE)
+                .map(change -> DatabaseName.parse(change.name()).tenant())
+                .distinct()
+                .forEach(tenant -> KeptDatabases.whyNoRoom(api, tenant).ifPresent(reason -> {
+                    throw Failure.failed(reason).about(tenant);
+                }));
         changes.stream().filter(Change::deletes).forEach(change -> checkUnprotected(api, change));
         changes.stream()
                 .filter(change -> change.kind() == Kind.DELETE_DATABASE)

@@ -85,9 +85,15 @@ final class RestoreCommands {
         }
         Json last = restores.getFirst();
         if (last.isNull("undo_lsn")) {
+            // Going back further than the user expects would discard more, so only the command is named.
+            String earlier = restores.stream()
+                    .filter(one -> !one.isNull("undo_lsn"))
+                    .findFirst()
+                    .map(one -> "'spg99 db restore %s --at %s' undoes the %s before it"
+                            .formatted(name, one.text("undo_lsn"), one.text("kind")))
+                    .orElse("'spg99 db history %s' shows what is".formatted(name));
             throw Failure.failed(
-                    "the state before the last %s is not in the history: 'spg99 db history %s' shows what is"
-                            .formatted(last.text("kind"), name));
+                    "the state before the last %s is not in the history: %s".formatted(last.text("kind"), earlier));
         }
         return last;
     }

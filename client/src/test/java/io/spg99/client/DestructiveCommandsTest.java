@@ -97,6 +97,28 @@ class DestructiveCommandsTest {
     }
 
     @Test
+    void applyChangesNothingIfKeptDataLeavesNoRoomForANewDatabase() {
+        platform.answers.put(
+                "/v2/tenants/acme/dbs",
+                FakePlatform.good(
+                        200,
+                        Json.object()
+                                .with("items", Json.list(List.of()))
+                                .with("total", 0)
+                                .with("creation_refused", "no room")));
+        Outcome refused = FakePlatform.run(
+                Map.of("SPG99_URL", platform.url(), "SPG99_TOKEN", FakePlatform.KEY),
+                Path.of(""),
+                "tenants: {other: {}, acme: {databases: [new]}}",
+                "apply",
+                "-f",
+                "-");
+
+        assertTrue(refused.err().contains("acme: no room"), refused::toString);
+        assertEquals(List.of(), platform.changes);
+    }
+
+    @Test
     void aCapitalMIsRefusedForEachRetentionAndExpiry() {
         for (String command : List.of(
                 "db set acme/shop --history-retention",

@@ -1,16 +1,15 @@
 package io.spg99.cluster.cli;
 
-import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.recovery.BackupCopy;
 import io.spg99.cluster.recovery.Site;
 import io.spg99.cluster.site.CopyTarget;
 import io.spg99.cluster.site.RecoverySite;
 import io.spg99.compute.log.ShownText;
+import io.spg99.settings.Durations;
 import io.spg99.storage.backup.CopyPass;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -93,10 +92,12 @@ final class BackupCopyCommand implements Callable<Integer> {
 
         @Override
         public Duration convert(String text) {
-            if (!text.matches("[0-9]{1,5}[smhd]|0")) {
-                throw new CommandLine.TypeConversionException("expected a time such as 30s, 15m, 1h or 7d");
-            }
-            return ConfigFactory.parseMap(Map.of("time", text)).getDuration("time");
+            Durations.ambiguity(text).ifPresent(advice -> {
+                throw new CommandLine.TypeConversionException(advice);
+            });
+            return Durations.parseWithUnit(text.equals("0") ? "0s" : text)
+                    .orElseThrow(() ->
+                            new CommandLine.TypeConversionException("expected a time such as 30s, 15m, 1h or 7d"));
         }
     }
 

@@ -12,6 +12,8 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
+import io.spg99.lifecycle.database.DeletionPolicy;
+import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
@@ -196,11 +198,15 @@ public final class SettingsFile {
                             file,
                             value.origin(),
                             path,
-                            "must be " + setting.type().rule());
+                            "must be " + setting.type().rule(String.valueOf(value.unwrapped())));
                 }
                 // The checks below would refuse a word such as "never" in place of a time.
                 return;
             }
+        }
+        if (path.equals(DeletionPolicy.SETTING) || path.equals(KeptLimit.SETTING)) {
+            checkKeptData(file, settings.withFallback(defaults));
+            return;
         }
         if (defaults.getValue(path).valueType() == ConfigValueType.STRING
                 && value.valueType() == ConfigValueType.LIST) {
@@ -216,6 +222,16 @@ public final class SettingsFile {
         CapacitySettings.mistake(settings, path).ifPresent(why -> {
             throw wrong(file, value.origin(), path, why);
         });
+    }
+
+    /** These two settings have forms that HOCON lacks, such as "1 month". */
+    private static void checkKeptData(Path file, Config all) {
+        try {
+            DeletionPolicy.configuredPeriod(all);
+            KeptLimit.from(all);
+        } catch (IllegalArgumentException | ConfigException e) {
+            throw new UserError(file + ": " + e.getMessage());
+        }
     }
 
     /** Returns the ports of a compute node's PostgreSQL servers. */

@@ -148,8 +148,14 @@ public final class SystemTimeline implements Recoveries {
                         .formatted(recovery));
     }
 
-    /** A recovery would ignore what a node adds to a copied timeline of the system database. */
+    /**
+     * A recovery would ignore what a node adds to a copied timeline of the system database. A new platform must not
+     * begin inside a copy either, which is what a node with an empty data directory would do.
+     */
     private boolean isCopied() throws IOException {
+        if (recovery == 0 && !exists()) {
+            return new CopyRecords(objects).isOnlyACopy();
+        }
         TimelineId timeline = recovery == 0 ? id : base(recovery).timeline().timeline();
         return new CopyRecords(objects).lastPass(timeline).isPresent();
     }

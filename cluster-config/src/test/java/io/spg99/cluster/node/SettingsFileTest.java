@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import com.typesafe.config.Config;
 import io.spg99.cluster.input.UserError;
+import io.spg99.lifecycle.database.DeletionPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,10 +62,12 @@ class SettingsFileTest {
                   safekeeper.max-wal = 40MiB
                 }
                 spg99.object-storage.kind = s3
+                spg99.lifecycle.keep-deleted = 2 weeks
                 """));
         Config all = Membership.config(new MemberSettings(Set.of(Role.GATEWAY), "127.0.0.1", 0, List.of(), settings));
         assertEquals(Duration.ofSeconds(3), all.getDuration("spg99.gateway.login-timeout"));
         assertEquals(7, all.getInt("spg99.gateway.pool.size"));
+        assertEquals(Duration.ofDays(14), DeletionPolicy.configuredPeriod(all));
         assertEquals(40L << 20, all.getBytes("spg99.safekeeper.max-wal"));
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
@@ -83,6 +86,8 @@ class SettingsFileTest {
         assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a duration", "soon");
         assertRefused("spg99.safekeeper.max-wal = much", "line 1", "must be a size", "much");
         assertRefused("spg99.gateway.pool.size = many", "line 1", "must be a number", "many");
+        assertRefused("spg99.lifecycle.keep-deleted = 1M", "keep-deleted", "'1 month' or '1 minute'");
+        assertRefused("spg99.lifecycle.max-kept-bytes = 100kB", "max-kept-bytes", "from 1MB");
         assertRefused("spg99.gateway.port = 5432", "line 1", "--gateway-port");
         assertRefused("spg99 {\n  gateway {\n", "spg99.conf: 3");
         UserError missing = assertThrows(UserError.class, () -> SettingsFile.read(directory.resolve("no.conf")));

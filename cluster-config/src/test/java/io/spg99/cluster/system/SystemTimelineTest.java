@@ -81,6 +81,16 @@ class SystemTimelineTest {
                 .contains("damaged"));
     }
 
+    @Test
+    void givenTheCopyOfAnotherPlatform_thenNoNewPlatformBeginsInIt() throws IOException {
+        LocalObjectStore copy = new LocalObjectStore(directory);
+        copy.putIfAbsent("backup/platform/" + "a".repeat(32), new byte[0]);
+
+        assertTrue(timeline.mismatch().orElseThrow().contains("run 'spg99 recover' on it"));
+        assertThrows(IOException.class, () -> timeline.base(this::make));
+        assertEquals(List.of(), copy.list("system/"));
+    }
+
     /** As the program writes it that knows format 1. */
     @Test
     void givenFormatOne_thenItIsRead() throws IOException {

@@ -43,7 +43,7 @@ record AllDatabasesRoutes(ApiServices services) {
                     "search", "must be a part of a name, with at most " + SEARCH_LENGTH + " characters");
         }
         if (request.flag(DeletedDatabases.DELETED)) {
-            return new DeletedDatabases(services.catalog()).list(request, Optional.of(text));
+            return new DeletedDatabases(services.catalog()).all(request, text);
         }
         Optional<Lifecycle> state = DatabaseRoutes.state(request);
         String sort = request.query("sort").orElse(Order.NAME.word());

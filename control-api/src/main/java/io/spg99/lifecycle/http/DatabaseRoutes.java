@@ -124,7 +124,7 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         if (request.flag(DeletedDatabases.DELETED)) {
-            return new DeletedDatabases(catalog).list(request, Optional.empty());
+            return new DeletedDatabases(catalog).ofTenant(request, operations);
         }
         Optional<Lifecycle> state = state(request);
         int limit = request.limit();

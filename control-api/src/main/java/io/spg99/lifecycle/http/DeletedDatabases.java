@@ -2,13 +2,17 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DeletedRows;
 import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.operation.BranchKeyRules;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.Refused;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,8 +28,42 @@ record DeletedDatabases(Catalog catalog) {
     private static final String NAME = "name";
     private static final String TENANT = "tenant";
 
-    /** Answers a list with {@code deleted=true}. */
-    CompletionStage<HttpResponse> list(ApiRequest request, Optional<String> search) {
+    /** Answers a tenant's list with {@code deleted=true}. The tenant itself may be deleted. */
+    CompletionStage<HttpResponse> ofTenant(ApiRequest request, DatabaseOperations operations) {
+        record Answer(
+                List<ObjectNode> items,
+                long total,
+                int limit,
+                long offset,
+                @JsonProperty("creation_refused") Optional<String> refusal) {}
+        return page(request, Optional.empty())
+                .thenCompose(page -> catalog.tenants()
+                        .find(request.path(TENANT))
+                        .thenCompose(any -> {
+                            Optional<Tenant> tenant =
+                                    any.filter(found -> request.key().sees(found.id()));
+                            if (tenant.isEmpty() && page.total() == 0) {
+                                throw Refused.noTenant();
+                            }
+                            return tenant.map(operations::whyNoRoom)
+                                    .orElseGet(() -> completedStage(Optional.empty()))
+                                    .thenApply(refusal -> Responses.ok(new Answer(
+                                            page.items(), page.total(), request.limit(), request.offset(), refusal)));
+                        }));
+    }
+
+    /** Answers the list of all databases with {@code deleted=true}. */
+    CompletionStage<HttpResponse> all(ApiRequest request, String search) {
+        return page(request, Optional.of(search))
+                .thenApply(page -> Responses.ok(new AllDatabasesRoutes.Answer(
+                        page.items(),
+                        page.total(),
+                        request.limit(),
+                        request.offset(),
+                        page.total() == 0 ? Map.of() : Map.of(Lifecycle.DELETED.word(), page.total()))));
+    }
+
+    private CompletionStage<Page<ObjectNode>> page(ApiRequest request, Optional<String> search) {
         if (request.key().isBranchKey()) {
             throw BranchKeyRules.refusal(request.key(), "list deleted databases");
         }
@@ -39,17 +77,7 @@ record DeletedDatabases(Catalog catalog) {
         long offset = request.offset();
         return catalog.deleted()
                 .list(new DeletedRows.Filter(request.key().tenantId(), tenant, Optional.empty(), search), limit, offset)
-                .thenCompose(page -> page.total() == 0 && tenant.isPresent()
-                        ? TenantRoutes.find(catalog, request).thenApply(exists -> page)
-                        : completedStage(page))
-                .thenCompose(page -> json(page.items()).thenApply(items -> {
-                    if (tenant.isPresent()) {
-                        return Responses.page(new Page<>(items, page.total()), limit, offset);
-                    }
-                    Map<String, Long> states =
-                            page.total() == 0 ? Map.of() : Map.of(Lifecycle.DELETED.word(), page.total());
-                    return Responses.ok(new AllDatabasesRoutes.Answer(items, page.total(), limit, offset, states));
-                }));
+                .thenCompose(page -> json(page.items()).thenApply(items -> new Page<>(items, page.total())));
     }
 
     private CompletionStage<List<ObjectNode>> json(List<DatabaseRow> rows) {

@@ -156,10 +156,6 @@ final class JsonBody {
         return texts;
     }
 
-    Optional<Instant> time(String field) {
-        return text(field).map(parsed(field, Times::parse, Times.RULE));
-    }
-
     /** Reads any text. It is for values that are looked up and never shown. */
     Optional<String> secret(String field) {
         return text(field).filter(text -> !text.isEmpty());

@@ -64,10 +64,7 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         JsonBody body = request.body();
         String name = body.label("name").orElseThrow(() -> JsonBody.missing("name"));
         Set<Permission> permissions = Set.copyOf(body.words("permissions", Permission::parse, PERMISSIONS));
-        Optional<Instant> expiresAt = body.time("expires_at");
-        if (expiresAt.filter(end -> !end.isAfter(Instant.now())).isPresent()) {
-            throw ApiError.field("expires_at", "is in the past: give a time in the future");
-        }
+        Optional<Instant> expiresAt = body.expiry("expires_at");
         Scope scope = body.word("scope", Scope::parse, SCOPES).orElse(defaultScope(body));
         if (scope == Scope.BRANCHES) {
             return createBranchKey(body, name, expiresAt).thenApply(KeyRoutes::created);

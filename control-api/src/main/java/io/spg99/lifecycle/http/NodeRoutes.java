@@ -153,8 +153,8 @@ final class NodeRoutes {
         Optional<ApiKey> key = request.caller();
         Set<String> allowed = roles(request.body());
         Instant now = Instant.now();
-        Instant expiresAt = request.body().time("expires_at").orElse(now.plus(DEFAULT_LIFE));
-        if (!expiresAt.isAfter(now) || expiresAt.isAfter(now.plus(LONGEST_LIFE))) {
+        Instant expiresAt = request.body().expiry("expires_at").orElse(now.plus(DEFAULT_LIFE));
+        if (expiresAt.isAfter(now.plus(LONGEST_LIFE))) {
             throw ApiError.field(
                     "expires_at",
                     "must be within the next " + LONGEST_LIFE.toDays()

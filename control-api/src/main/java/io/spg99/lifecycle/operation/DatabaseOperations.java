@@ -78,6 +78,11 @@ public final class DatabaseOperations {
         return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
     }
 
+    /** Returns why the tenant's deleted databases leave no room for a new one, if that is so. It changes nothing. */
+    public CompletionStage<Optional<String>> whyNoRoom(Tenant tenant) {
+        return services.keptLimit().whyNoRoom(services.catalog(), tenant);
+    }
+
     private static <T> CompletionStage<T> run(Caller caller, Supplier<CompletionStage<T>> operation) {
         return caller.audit()
                 .record(() -> CompletableFuture.completedStage(operation).thenCompose(Supplier::get));

@@ -27,16 +27,22 @@ public record KeptLimit(Optional<Long> bytes) {
 
     /** The maintenance databases are exempt, as they are from the plan. */
     CompletionStage<Void> requireRoom(Catalog catalog, Tenant tenant, String name) {
-        if (bytes.isEmpty() || SiblingRows.MAINTENANCE.contains(name)) {
-            return CompletableFuture.completedStage(null);
-        }
-        return catalog.deleted().keptBytes(tenant.id()).thenAccept(kept -> {
-            if (kept > bytes.get()) {
-                throw Refused.limitExceeded(
-                        ("the tenant's deleted databases take %d MB, and the limit is %s: wait until some"
-                                        + " are purged, as 'spg99 db list --deleted' shows, or ask the operator to purge them")
-                                .formatted(Math.ceilDiv(kept, 1_000_000), ByteLimit.SIZE.format(bytes.get())));
+        return whyNoRoom(catalog, tenant).thenAccept(reason -> {
+            if (reason.isPresent() && !SiblingRows.MAINTENANCE.contains(name)) {
+                throw Refused.limitExceeded(reason.get());
             }
         });
+    }
+
+    CompletionStage<Optional<String>> whyNoRoom(Catalog catalog, Tenant tenant) {
+        if (bytes.isEmpty()) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        return catalog.deleted()
+                .keptBytes(tenant.id())
+                .thenApply(kept -> bytes.filter(limit -> kept > limit)
+                        .map(limit -> ("the tenant's deleted databases take %d MB, and the limit is %s: wait until some"
+                                        + " are purged, as 'spg99 db list --deleted' shows, or ask the operator to purge them")
+                                .formatted(Math.ceilDiv(kept, 1_000_000), ByteLimit.SIZE.format(limit))));
     }
 }

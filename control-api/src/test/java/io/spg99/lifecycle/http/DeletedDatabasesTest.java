@@ -336,6 +336,8 @@ class DeletedDatabasesTest {
 
         try (TestApi limited = TestApi.serve(SERVICES, ROOT, TestApi.SETTINGS, KeptLimit.SETTING + " = 1MB")) {
             assertRefused(409, limited, "PUT", dbs + "/next", "{}", "take 2 MB, and the limit is 1MB");
+            assertTrue(
+                    limited.get(dbs + "?deleted=true").text("creation_refused").contains("take 2 MB"));
             send(201, limited, "PUT", tenant("roomy") + "/dbs/next", "{}");
             assertEquals(List.of(id), ids(API, dbs + "?deleted=true"));
             send(202, "DELETE", dbs + "/big?purge=true");

@@ -46,6 +46,11 @@ public final class CopyRecords {
         return names(PLATFORM, "[0-9a-f]{32}").stream().findFirst().map(TimelineId::new);
     }
 
+    /** Returns true if this store is a copy from which no platform was recovered. */
+    public boolean isOnlyACopy() throws IOException {
+        return platform().isPresent() && store.list(RECOVERED).isEmpty();
+    }
+
     /** Returns empty if this timeline of the system database was not copied into this store, but written in it. */
     public Optional<CompletePass> lastPass(TimelineId catalog) throws IOException {
         return names(CATALOG + catalog + "/", "[0-9A-F]{16}-[0-9A-F]{12}").reversed().stream()

@@ -79,7 +79,7 @@ final class BackupCopyCommand implements Callable<Integer> {
             converter = Time.class,
             description = "The passes read every object of the copy again within this time (default: 7d). With 0, each"
                     + " pass reads all.")
-    private Duration verifyWithin = CopyPass.VERIFY_WITHIN;
+    private @Nullable Duration verifyWithin;
 
     @Option(names = "--platform", paramLabel = "ID", description = "The platform to copy, if the bucket has several.")
     private @Nullable String platform;
@@ -109,10 +109,12 @@ final class BackupCopyCommand implements Callable<Integer> {
         Site site = RecoverySite.of(Optional.ofNullable(data), Optional.ofNullable(config));
         BackupCopy copy = new BackupCopy(
                 site, CopyTarget.of(site, to), Optional.ofNullable(platform), keepDeleted, archiveLag, this::say);
+        // As the field's default, this would start the log before any command has chosen its directory.
+        Duration period = Objects.requireNonNullElse(verifyWithin, CopyPass.VERIFY_WITHIN);
         if (every != null) {
-            copy.repeat(every, verifyWithin);
+            copy.repeat(every, period);
         }
-        return copy.once(verifyWithin) ? 0 : 1;
+        return copy.once(period) ? 0 : 1;
     }
 
     private CommandLine commandLine() {

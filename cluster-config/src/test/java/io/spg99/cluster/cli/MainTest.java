@@ -2,6 +2,7 @@ package io.spg99.cluster.cli;
 
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.File;
@@ -23,6 +24,25 @@ class MainTest {
             Thread.ofPlatform().daemon(false).start(new Semaphore(0)::acquireUninterruptibly);
             throw new NoClassDefFoundError("of/a/damaged/Jar");
         }
+    }
+
+    /** A log that starts earlier goes to the temporary directory, and not to the node's own. */
+    @Test
+    void whenTheCommandsAreSetUp_thenNoneOfThemStartsTheLog(@TempDir Path directory) throws Exception {
+        Process program = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Dspg99.log.dir=" + directory,
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Main.class.getName(),
+                        "--version")
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .start();
+
+        assertTrue(program.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
+        assertEquals(0, program.exitValue());
+        assertFalse(Files.exists(directory.resolve("spg99.log")));
     }
 
     @Test

@@ -25,10 +25,8 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Runs the passes of {@code spg99 backup copy} in this JVM, between two {@link MeteredBucket}s. */
 @Command(
@@ -44,9 +42,6 @@ final class BackupBench extends Benchmark {
 
     /** With this period, a pass reads nothing again. */
     private static final Duration NEVER = Duration.ofDays(100_000_000);
-
-    @Spec
-    private CommandSpec spec;
 
     @Option(
             names = "--rows",

@@ -26,7 +26,7 @@ final class SqlResponses {
 
     static HttpResponse of(SqlOutcome outcome, SqlSettings settings) {
         return switch (outcome) {
-            case SqlOutcome.Answered answered -> Responses.ok(answered.json());
+            case SqlOutcome.Answered answered -> Responses.json(StatusCodes.OK, answered.json());
             case SqlOutcome.Failed failed -> failed(failed.error());
             case SqlOutcome.Lost lost -> {
                 LOG.warn("SQL over HTTP lost its connection: {}", lost.why());

@@ -154,6 +154,7 @@ public final class ConnectionPools {
             case PoolsCommand.WriterComing next -> onWriterComing(next);
             case PoolsCommand.WriterReady ready -> onWriterReady(ready);
             case PoolsCommand.Freeze freeze -> onFreeze(freeze);
+            case PoolsCommand.FreezeForSleep freeze -> onFreezeForSleep(freeze);
             case PoolsCommand.Resume resume -> onResume();
             case PoolsCommand.WriterGone gone -> onWriterGone(gone.reason());
             case PoolsCommand.Ended ended -> goneGeneration = Math.max(goneGeneration, ended.generation());
@@ -265,6 +266,12 @@ public final class ConnectionPools {
         freezing = Optional.of(next);
         leases.values().forEach(held -> held.replyTo().tell(frozen(next)));
         lookIfDrained();
+    }
+
+    private void onFreezeForSleep(PoolsCommand.FreezeForSleep freeze) {
+        freezing.ifPresentOrElse(
+                current -> freeze.replyTo().tell(new FreezeEvent.Thawed(current.generation(), 0, 0)),
+                () -> onFreeze(new PoolsCommand.Freeze(freeze.limit(), freeze.replyTo())));
     }
 
     private LeaseEvent.Frozen frozen(Freezing current) {

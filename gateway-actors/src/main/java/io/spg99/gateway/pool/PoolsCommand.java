@@ -29,6 +29,9 @@ public sealed interface PoolsCommand {
      */
     record Freeze(Duration limit, ActorRef<FreezeEvent> replyTo) implements PoolsCommand {}
 
+    /** Like {@link Freeze}, but a freeze that holds already is left alone, and the answer is then Thawed at once. */
+    record FreezeForSleep(Duration limit, ActorRef<FreezeEvent> replyTo) implements PoolsCommand {}
+
     /** Goes on at once, however far the freeze has come; who asked for it is told {@link FreezeEvent.Thawed} if it was not drained. */
     enum Resume implements PoolsCommand {
         INSTANCE

@@ -158,6 +158,22 @@ class ConnectionPoolsTest {
     }
 
     @Test
+    void givenAFreezeForSleep_whenAnotherIsAskedFor_thenTheFirstHoldsUntilItIsDrained() {
+        TestProbe<FreezeEvent> first = actors.createTestProbe();
+        TestProbe<FreezeEvent> second = actors.createTestProbe();
+        ready(2);
+        acquire("gw1", one);
+        one.expectMessage(granted(2));
+        pools.tell(new PoolsCommand.FreezeForSleep(TTL, first.ref()));
+        int freeze = one.expectMessageClass(LeaseEvent.Frozen.class).freeze();
+
+        pools.tell(new PoolsCommand.FreezeForSleep(TTL, second.ref()));
+        second.expectMessage(new FreezeEvent.Thawed(2, 0, 0));
+        gateway(new LeaseCommand.Draining("gw1", 2, freeze, 0, 0));
+        first.expectMessage(new FreezeEvent.Drained(2));
+    }
+
+    @Test
     void givenADatabaseThatHearsNothing_whenGatewaysAnswerWhoFroze_thenItIsDrained() {
         TestProbe<FreezeEvent> freezes = actors.createTestProbe();
         ready(2);

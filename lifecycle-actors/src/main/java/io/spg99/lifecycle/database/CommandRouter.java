@@ -41,6 +41,7 @@ import io.spg99.lifecycle.database.InternalMessage.FromGeneration;
 import io.spg99.lifecycle.database.InternalMessage.FromHistory;
 import io.spg99.lifecycle.database.InternalMessage.FromPageserver;
 import io.spg99.lifecycle.database.InternalMessage.FromQuorum;
+import io.spg99.lifecycle.database.InternalMessage.FrozenForSleep;
 import io.spg99.lifecycle.database.InternalMessage.GenerationTerminated;
 import io.spg99.lifecycle.database.InternalMessage.HandoffElapsed;
 import io.spg99.lifecycle.database.InternalMessage.Idle;
@@ -193,6 +194,7 @@ record CommandRouter(
             case FromPageserver reply -> perform(database, parts.storageEvents.onPageserver(database, reply.reply()));
             case FromHistory event -> perform(database, parts.historyEvents.onEvent(database, event.event()));
             case FromFreeze event -> onFreeze(database, event.event());
+            case FrozenForSleep frozen -> perform(database, parts.stopping.onFrozenForSleep(database, frozen));
             case Proceed proceed -> onProceed(database);
             case HandoffElapsed elapsed -> performHandoff(database, parts.handoff.onTimer(database, elapsed.timer()));
             case GenerationTerminated dead ->

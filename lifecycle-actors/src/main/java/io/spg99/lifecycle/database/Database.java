@@ -65,7 +65,7 @@ import org.apache.pekko.persistence.typed.javadsl.SignalHandler;
  * wake    GenerationStarting(g) -> generation spawned, quorum Prepare(g) -> Recover -> Accepting -> quorum Follow(g)
  *         and, once Configured, pools WriterReady (before that WriterComing, so that Gateways connect meanwhile)
  *         -> Following -> GenerationReady(g)
- * sleep   pools Idle -> generation Maintain -> Maintained -> stop
+ * sleep   pools Idle -> generation Maintain -> Maintained -> pools freeze -> stop
  * stop    StoppingStarted -> pools WriterGone -> generation Stop -> Ended -> quorum Release(g) -> GenerationEnded
  * restore RestoreStarted -> seal -> stop -> the old timeline archived -> TimelineReplaced -> quorum Create -> wake
  * delete  StoppingStarted, DatabaseHidden -> generation killed -> GenerationEnded -> the catalog hides it -> WAL archived

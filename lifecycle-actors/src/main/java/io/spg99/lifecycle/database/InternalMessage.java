@@ -13,6 +13,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -34,6 +35,15 @@ public sealed interface InternalMessage extends Database.Command {
     }
 
     record Idle(int generation) implements InternalMessage {}
+
+    /**
+     * The pools have answered the freeze that precedes a sleep.
+     *
+     * @param since   when the freeze was asked for
+     * @param reason  why the database sleeps, for the log
+     * @param drained whether all Gateways have said that no transaction runs
+     */
+    record FrozenForSleep(int generation, Instant since, String reason, boolean drained) implements InternalMessage {}
 
     /** @param clients the number of clients that wait for a server connection */
     record Queue(int clients) implements InternalMessage {}

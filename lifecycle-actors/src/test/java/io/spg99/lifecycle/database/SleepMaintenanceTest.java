@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
@@ -14,6 +15,7 @@ import io.spg99.lifecycle.model.Tunables;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -129,6 +131,47 @@ class SleepMaintenanceTest {
 
         world.timePasses(Duration.ofSeconds(31));
         world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+    }
+
+    @Test
+    void givenATransactionThatBeginsAsTheDatabaseFallsAsleep_thenTheWriterStopsOnlyAfterIt() {
+        ActorRef<FreezeEvent> freeze = beginFreeze();
+        world.renew(1, 0);
+        world.say(new PoolsEvent.Idle(2));
+        assertEquals("ready", state());
+
+        freeze.tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    @Test
+    void givenATransactionThatOutlastsTheFreeze_thenTheDatabaseStaysReadyAndSleepsLater() {
+        ActorRef<FreezeEvent> freeze = beginFreeze();
+        world.renew(1, 0);
+        freeze.tell(new FreezeEvent.Thawed(2, 1, 0));
+        world.timePasses(Duration.ofMinutes(5));
+        assertEquals("ready", state());
+
+        world.drainsForSleep.set(true);
+        becomeIdle();
+        world.say(new GenerationEvent.Maintained(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    @Test
+    void givenAnExporterThatKeepsThePoolsFromDraining_thenTheDatabaseStopsAnyway() {
+        beginFreeze().tell(new FreezeEvent.Thawed(2, 0, 1));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    private ActorRef<FreezeEvent> beginFreeze() {
+        world.drainsForSleep.set(false);
+        becomeIdle();
+        world.say(new GenerationEvent.Maintained(2));
+        ActorRef<FreezeEvent> freeze =
+                world.expectPools(PoolsCommand.FreezeForSleep.class).replyTo();
+        world.timePasses(Duration.ofMillis(10));
+        return freeze;
     }
 
     private void becomeIdle() {

@@ -19,6 +19,7 @@ import io.spg99.compute.replica.ReplicaPlacement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -108,6 +109,10 @@ final class World {
 
     final TestProbe<GenerationCommand> generation;
     final TestProbe<PoolsCommand> pools;
+
+    /** Whether the pools answer the freeze before a sleep by themselves. */
+    final AtomicBoolean drainsForSleep = new AtomicBoolean(true);
+
     final TestProbe<ClusterSharding.ShardCommand> shard;
     final TestProbe<DatabaseReply> replies;
     final TestProbe<LeaseEvent> gateway;
@@ -304,7 +309,13 @@ final class World {
 
     private Behavior<PoolsCommand> pools(ActorRef<PoolsEvent> owner) {
         poolsEvents.set(owner);
-        return passOn(pools, poolsChild, command -> true);
+        return passOn(pools, poolsChild, command -> {
+            if (command instanceof PoolsCommand.FreezeForSleep freeze && drainsForSleep.get()) {
+                freeze.replyTo().tell(new FreezeEvent.Drained(0));
+                return false;
+            }
+            return true;
+        });
     }
 
     // ---- what the test does -------------------------------------------------------------------------------------

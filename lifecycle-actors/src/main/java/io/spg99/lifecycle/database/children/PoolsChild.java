@@ -125,6 +125,17 @@ public final class PoolsChild {
         tell(new PoolsCommand.Freeze(limit, freezeEvents));
     }
 
+    /** Freezes the pools, and tells the actor the message that {@code answered} makes of whether they have drained. */
+    public void freezeForSleep(Duration limit, Function<Boolean, Command> answered) {
+        CompletionStage<FreezeEvent> answer = child.map(pools -> AskPattern.<PoolsCommand, FreezeEvent>ask(
+                        pools,
+                        replyTo -> new PoolsCommand.FreezeForSleep(limit, replyTo),
+                        limit.plus(actor.timings().activityTimeout()),
+                        actor.context().getSystem().scheduler()))
+                .orElseGet(() -> CompletableFuture.completedStage(new FreezeEvent.Thawed(0, 0, 0)));
+        actor.context().pipeToSelf(answer, (event, failure) -> answered.apply(event instanceof FreezeEvent.Drained));
+    }
+
     // ---- refusing clients ---------------------------------------------------------------------------------------
 
     /**

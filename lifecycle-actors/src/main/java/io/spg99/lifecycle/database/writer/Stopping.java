@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.Database.Leave;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.DatabaseTimings;
+import io.spg99.lifecycle.database.InternalMessage.FrozenForSleep;
 import io.spg99.lifecycle.database.InternalMessage.Idle;
 import io.spg99.lifecycle.database.InternalMessage.Wake;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -29,6 +30,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -41,6 +43,9 @@ public final class Stopping {
      * report is ignored, and the pools repeat it later.
      */
     private static final Duration MAX_CROSSING = Duration.ofSeconds(1);
+
+    /** The freeze before a sleep must outlast one write to the journal. A client that prevents the sleep waits so long. */
+    private static final Duration SLEEP_FREEZE = Duration.ofSeconds(3);
 
     private final DatabaseContext actor;
     private final RetryingRequests requests;
@@ -60,6 +65,9 @@ public final class Stopping {
 
     /** Sharding has told the actor to stop. */
     private boolean leaving;
+
+    /** The pools have not yet answered the freeze that precedes a sleep. */
+    private boolean freezingForSleep;
 
     public Stopping(
             DatabaseContext actor,
@@ -133,11 +141,9 @@ public final class Stopping {
 
     /** Stops an idle database without the long maintenance, because its node needs the memory. */
     public Step.Go stopEarly(Existing database, Idle idle) {
-        if (!maySleep(database, idle) || leaving) {
-            return actor.ignoreStale(idle);
-        }
-        Step.Go stop = stopWriter(database, StopCause.IDLE);
-        return new Step.Go("it is idle, and its node needs the memory", stop.events(), stop.then());
+        return maySleep(database, idle) && !leaving
+                ? freezeForSleep(database, "it is idle, and its node needs the memory")
+                : actor.ignoreStale(idle);
     }
 
     private boolean maySleep(Existing database, Idle idle) {
@@ -146,10 +152,13 @@ public final class Stopping {
         boolean usedMeanwhile = demand.lastUsed()
                 .filter(used -> used.plus(crossing).isAfter(actor.now()))
                 .isPresent();
+        return !usedMeanwhile && !freezingForSleep && isUnneeded(database, idle.generation());
+    }
+
+    private boolean isUnneeded(Existing database, int generation) {
         return database.lifecycle() == Lifecycle.READY
-                && idle.generation() == database.generation()
+                && generation == database.generation()
                 && !database.scaleState().pastTheWriter()
-                && !usedMeanwhile
                 && !demand.isSubscribed()
                 && !demand.hasReplicas();
     }
@@ -160,7 +169,31 @@ public final class Stopping {
                 && database.lifecycle() == Lifecycle.READY
                 && !database.scaleState().pastTheWriter()
                 && !leaving;
-        return sleeps ? stopWriter(database, StopCause.IDLE) : Step.NOTHING;
+        return sleeps && !freezingForSleep ? freezeForSleep(database, StopCause.IDLE.reason()) : Step.NOTHING;
+    }
+
+    /** A Gateway with a lease begins a transaction without asking, and the stop would cut that transaction off. */
+    private Step.Go freezeForSleep(Existing database, String reason) {
+        int generation = database.generation();
+        Instant since = actor.now();
+        return Step.act(() -> {
+            freezingForSleep = true;
+            pools.freezeForSleep(SLEEP_FREEZE, drained -> new FrozenForSleep(generation, since, reason, drained));
+        });
+    }
+
+    /**
+     * Clients that the freeze holds back wake the database again. An exporter's session may keep the pools from
+     * draining, but it does not keep the database awake.
+     */
+    public Step.Go onFrozenForSleep(Existing database, FrozenForSleep frozen) {
+        freezingForSleep = false;
+        boolean used = demand.lastUsed().filter(frozen.since()::isBefore).isPresent();
+        if (leaving || !isUnneeded(database, frozen.generation()) || (used && !frozen.drained())) {
+            return actor.ignoreStale(frozen);
+        }
+        Step.Go stop = stopWriter(database, StopCause.IDLE);
+        return new Step.Go(frozen.reason(), stop.events(), stop.then());
     }
 
     /** The writer is making progress with its maintenance or its stop. A node that leaves cannot wait longer. */

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.postgresql.PGConnection;
 
 /** What a database keeps, and what is done for it, when it is only ever awake for a moment. */
 @Slow
@@ -62,6 +63,29 @@ class SleepIT {
         api.awaitDatabase(
                 "demo", NAME, Limits.HANG, view -> view.path("state").asText().equals("stopped"));
         assertEquals("2 2 0", ask(counts));
+    }
+
+    @Test
+    void givenOpenSessions_whenTheDatabaseFallsAsleepBesideThem_thenTheyGoOnAndTheListenerStillListens()
+            throws SQLException {
+        try (Connection idle = connect();
+                Connection listener = connect();
+                Statement listening = listener.createStatement();
+                Statement notifying = idle.createStatement()) {
+            listening.execute("LISTEN news");
+            notifying.execute("SELECT 1");
+            api.call("PATCH", "/v2/tenants/demo/dbs/" + NAME, "{\"idle_timeout\":\"1s\"}");
+            for (int sleep = 0; sleep < 2; sleep++) {
+                api.awaitDatabase(
+                        "demo",
+                        NAME,
+                        Limits.HANG,
+                        view -> view.path("state").asText().equals("stopped"));
+                notifying.execute("NOTIFY news");
+                int limit = Math.toIntExact(Limits.HANG.toMillis());
+                assertEquals(1, listener.unwrap(PGConnection.class).getNotifications(limit).length);
+            }
+        }
     }
 
     @Test

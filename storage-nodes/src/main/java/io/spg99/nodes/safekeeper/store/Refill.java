@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * SCAN          asks both others for their timelines          -> Scanned
  * Scanned       one timeline after the other: asks both others whether it is quiet
  * Described     takes its next generation, which no writer will have, and brings all to this store -> Filled
+ * CHECK         asks both others whether they still have it, while it is being copied -> Checked
  * Filled        rests for as long as that took: others need the disks, too
  * nothing left  SCAN again, soon if something is lacking
  * </pre>
@@ -52,13 +53,18 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private enum Tick implements Message {
         SCAN,
-        NEXT
+        NEXT,
+        CHECK
     }
 
     private record Scanned(
             @Nullable Set<TimelineId> timelines, @Nullable Throwable failure) implements Message {}
 
     private record Described(TimelineId timeline, @Nullable List<StoreMessage.Described> by) implements Message {}
+
+    private record Filling(TimelineId timeline, ActorRef<QuorumCommand> quorum) {}
+
+    private record Checked(Filling filling, @Nullable List<StoreMessage.Described> by) implements Message {}
 
     private record Filled(
             TimelineId timeline,
@@ -112,6 +118,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private Set<TimelineId> known = Set.of();
     private long began;
+    private Optional<Filling> filling = Optional.empty();
 
     static Behavior<Message> create(World world) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> new Refill(context, timers, world)));
@@ -137,10 +144,14 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 switch (tick) {
                     case SCAN -> scan();
                     case NEXT -> describeNext();
+                    case CHECK ->
+                        filling.ifPresent(current -> getContext()
+                                .pipeToSelf(describe(current.timeline()), (by, failure) -> new Checked(current, by)));
                 }
             }
             case Scanned scanned -> onScanned(scanned);
             case Described described -> onDescribed(described);
+            case Checked checked -> onChecked(checked);
             case Filled filled -> onFilled(filled);
         }
         return this;
@@ -218,15 +229,17 @@ final class Refill extends AbstractBehavior<Refill.Message> {
             return;
         }
         began = System.nanoTime();
+        getContext().pipeToSelf(describe(timeline), (by, failure) -> new Described(timeline, by));
+    }
+
+    private CompletionStage<List<StoreMessage.Described>> describe(TimelineId timeline) {
         List<CompletableFuture<StoreMessage.Described>> answers = new ArrayList<>();
         for (ActorRef<StoreMessage> other : world.others().get().values()) {
             answers.add(ask(other, replyTo -> new StoreMessage.Describe(timeline, replyTo)));
         }
-        CompletionStage<List<StoreMessage.Described>> all = CompletableFuture.allOf(
-                        answers.toArray(CompletableFuture[]::new))
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(done ->
                         answers.stream().map(CompletableFuture::resultNow).toList());
-        getContext().pipeToSelf(all, (by, failure) -> new Described(timeline, by));
     }
 
     private <R> CompletableFuture<R> ask(ActorRef<StoreMessage> other, Function<ActorRef<R>, StoreMessage> question) {
@@ -255,11 +268,41 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 FILL_LIMIT.plus(ANSWER_LIMIT),
                 scheduler);
         getContext().pipeToSelf(filled, (reply, failure) -> new Filled(timeline, quorum, reply));
+        filling = Optional.of(new Filling(timeline, quorum));
+        timers.startSingleTimer(Tick.CHECK, SCAN_SOON);
+    }
+
+    /** The copy of a timeline that was deleted meanwhile finds no WAL, and would hold up all others until its limit. */
+    private void onChecked(Checked checked) {
+        Filling current = checked.filling();
+        if (!filling.equals(Optional.of(current))) {
+            return;
+        }
+        List<StoreMessage.Described> by = Optional.ofNullable(checked.by()).orElse(List.of());
+        if (by.size() == SafekeeperId.ALL.size() - 1
+                && by.stream().allMatch(each -> each.base().isEmpty())) {
+            getContext()
+                    .getLog()
+                    .info("timeline={} is not copied: the other Safekeepers no longer have it", current.timeline());
+            endFilling(current);
+        } else {
+            timers.startSingleTimer(Tick.CHECK, SCAN_SOON);
+        }
+    }
+
+    private void endFilling(Filling ended) {
+        getContext().stop(ended.quorum());
+        filling = Optional.empty();
+        timers.cancel(Tick.CHECK);
+        timers.startSingleTimer(Tick.NEXT, rest(Duration.ofNanos(System.nanoTime() - began)));
     }
 
     private void onFilled(Filled filled) {
-        getContext().stop(filled.quorum());
         TimelineId timeline = filled.timeline();
+        Filling ended = new Filling(timeline, filled.quorum());
+        if (!filling.equals(Optional.of(ended))) {
+            return;
+        }
         if (filled.reply() instanceof QuorumReply.Whole) {
             failures.remove(timeline);
             leftOut.remove(timeline);
@@ -269,7 +312,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
             int scans = failures.merge(timeline, 1, (before, one) -> Math.min(2 * before, MOST_SCANS_LEFT_OUT));
             leftOut.put(timeline, scans);
         }
-        timers.startSingleTimer(Tick.NEXT, rest(Duration.ofNanos(System.nanoTime() - began)));
+        endFilling(ended);
     }
 
     private static Duration rest(Duration work) {

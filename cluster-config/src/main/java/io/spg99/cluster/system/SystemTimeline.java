@@ -153,8 +153,8 @@ public final class SystemTimeline implements Recoveries {
      * begin inside a copy either, which is what a node with an empty data directory would do.
      */
     private boolean isCopied() throws IOException {
-        if (recovery == 0 && !exists()) {
-            return new CopyRecords(objects).isOnlyACopy();
+        if (recovery == 0 && !exists() && new CopyRecords(objects).isOnlyACopy()) {
+            return true;
         }
         TimelineId timeline = recovery == 0 ? id : base(recovery).timeline().timeline();
         return new CopyRecords(objects).lastPass(timeline).isPresent();

@@ -66,10 +66,7 @@ final class Refill extends AbstractBehavior<Refill.Message> {
 
     private record Checked(Filling filling, @Nullable List<StoreMessage.Described> by) implements Message {}
 
-    private record Filled(
-            TimelineId timeline,
-            ActorRef<QuorumCommand> quorum,
-            @Nullable QuorumReply reply) implements Message {}
+    private record Filled(Filling filling, @Nullable QuorumReply reply) implements Message {}
 
     /**
      * @param others the stores that have the two other seats and can be reached, by seat
@@ -267,8 +264,9 @@ final class Refill extends AbstractBehavior<Refill.Message> {
                 replyTo -> new QuorumCommand.Refill(generation, replyTo),
                 FILL_LIMIT.plus(ANSWER_LIMIT),
                 scheduler);
-        getContext().pipeToSelf(filled, (reply, failure) -> new Filled(timeline, quorum, reply));
-        filling = Optional.of(new Filling(timeline, quorum));
+        Filling begun = new Filling(timeline, quorum);
+        getContext().pipeToSelf(filled, (reply, failure) -> new Filled(begun, reply));
+        filling = Optional.of(begun);
         timers.startSingleTimer(Tick.CHECK, SCAN_SOON);
     }
 
@@ -298,8 +296,8 @@ final class Refill extends AbstractBehavior<Refill.Message> {
     }
 
     private void onFilled(Filled filled) {
-        TimelineId timeline = filled.timeline();
-        Filling ended = new Filling(timeline, filled.quorum());
+        Filling ended = filled.filling();
+        TimelineId timeline = ended.timeline();
         if (!filling.equals(Optional.of(ended))) {
             return;
         }

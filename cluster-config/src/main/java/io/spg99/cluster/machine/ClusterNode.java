@@ -38,7 +38,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.Cancellable;
@@ -124,20 +123,17 @@ public final class ClusterNode {
             // Written before the start, because 'spg99 token create' needs it and the start may wait for other nodes.
             directory.writeDevFile(access());
         }
-        AtomicBoolean stopping = new AtomicBoolean();
+
         RejoinBackoff backoff = new RejoinBackoff(file.roles());
-        while (!stopping.get()) {
-            Node node = start(stopping);
+        while (true) {
+            Node node = start();
             long since = System.nanoTime();
             status.serves(Optional.of(node));
             say.accept("This node is ready: %s. %s"
                     .formatted(
                             file.roles().stream().map(Role::word).sorted().collect(Collectors.joining(", ")),
                             file.roles().contains(Role.CONTROL) ? "API and Console: " + apiUrl() : ""));
-            Cancellable stopHook = node.onJvmShutdown(() -> {
-                stopping.set(true);
-                node.stop(Deadline.in(STOP_LIMIT));
-            });
+            Cancellable stopHook = node.onJvmShutdown(() -> node.stop(Deadline.in(STOP_LIMIT)));
             node.serveUntil(
                     node.excluded(),
                     notice -> {
@@ -151,13 +147,14 @@ public final class ClusterNode {
                     });
             status.serves(Optional.empty());
             awaitEnd(node.ended());
-            if (!stopping.get()) {
-                Duration wait = backoff.after(Duration.ofNanos(System.nanoTime() - since));
-                waits("The cluster has removed this node, for example after a network outage. Starting again %s"
-                        .formatted(wait.isZero() ? "…" : "in " + wait.toSeconds() + " s …"));
-                node.stopAllButGateway(Deadline.in(STOP_LIMIT));
-                rest(wait);
+            if (node.isToldToStop()) {
+                return;
             }
+            Duration wait = backoff.after(Duration.ofNanos(System.nanoTime() - since));
+            waits("The cluster has removed this node, for example after a network outage. Starting again %s"
+                    .formatted(wait.isZero() ? "…" : "in " + wait.toSeconds() + " s …"));
+            node.stopAllButGateway(Deadline.in(STOP_LIMIT));
+            rest(wait);
         }
     }
 
@@ -201,7 +198,7 @@ public final class ClusterNode {
     }
 
     /** Retries, because a start can fail while other nodes join or leave. */
-    private Node start(AtomicBoolean stopping) throws IOException {
+    private Node start() throws IOException {
         while (true) {
             try {
                 return Node.start(
@@ -214,7 +211,7 @@ public final class ClusterNode {
                         this::waits);
             } catch (CompletionException e) {
                 Throwable cause = Optional.ofNullable(e.getCause()).orElse(e);
-                if (cause instanceof UserError || cause instanceof IOException || stopping.get()) {
+                if (cause instanceof UserError || cause instanceof IOException) {
                     throw new IOException(cause.getMessage(), cause);
                 }
                 log.warn("restarting the node: {}", cause.toString());

@@ -58,6 +58,9 @@ final class HealthChecks {
 
     private volatile Optional<String> unfit = Optional.empty();
 
+    /** The Safekeepers that are far behind a database of this node. */
+    private volatile Set<String> behind = Set.of();
+
     HealthChecks(NodeContext node, StorageDiscovery discovery, SafekeeperRole safekeepers, Drain drain) {
         this.node = node;
         this.settings = node.settings();
@@ -86,6 +89,10 @@ final class HealthChecks {
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));
         check.start(result -> {
             reporter.tell(new HealthReporter.Examined(result.report()));
+            behind = result.report().lag().safekeeperBytes().entrySet().stream()
+                    .filter(lag -> lag.getValue() > limits.safekeeperLagBytes())
+                    .map(Map.Entry::getKey)
+                    .collect(toSet());
             onExamined(result);
         });
         node.system().getWhenTerminated().whenComplete((done, failure) -> check.close());
@@ -125,6 +132,14 @@ final class HealthChecks {
 
     void onStalledImports(List<String> databaseIds) {
         cluster.ifPresent(health -> health.onStalledImports(databaseIds));
+    }
+
+    /** Returns the names of the Safekeepers that this node knows to lack WAL, on whichever nodes they run. */
+    Set<String> laggingSafekeepers() {
+        Set<String> names = new TreeSet<>(behind);
+        names.addAll(safekeepers.failing());
+        safekeepers.catchingUp().forEach(id -> names.add(safekeepers.group().qualify(id.value())));
+        return names;
     }
 
     GroupWatch groups() {

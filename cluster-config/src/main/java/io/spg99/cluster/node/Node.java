@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -74,6 +75,7 @@ public final class Node {
     private final Drain drain;
     private final Optional<Revocations> revocations;
     private final NodeList nodes;
+    private final StopTurn turn;
 
     // Every node has these three, so that it can be asked and stopped at any point. They do nothing until started.
     private final SafekeeperRole safekeepers;
@@ -84,6 +86,8 @@ public final class Node {
     private final CompletableFuture<Void> excluded = new CompletableFuture<>();
 
     private final CompletableFuture<Void> superseded = new CompletableFuture<>();
+
+    private volatile boolean toldToStop;
 
     private Node(NodeContext context, NodeJournal journal, LastingGateway processGateway) {
         this.context = context;
@@ -96,6 +100,15 @@ public final class Node {
         this.discovery = new StorageDiscovery(context);
         this.safekeepers = new SafekeeperRole(context);
         this.health = new NodeHealth(context, discovery, safekeepers, drain);
+        this.turn = StopTurn.start(
+                system,
+                settings.name(),
+                new StopTurn.Ports(
+                        nodes::all,
+                        health::isReady,
+                        safekeepers.othersOfGroup(),
+                        () -> settings.has(Role.SAFEKEEPER) ? discovery.unusable(safekeepers.group()) : Set.of(),
+                        health::laggingSafekeepers));
         this.gateway = new GatewayRole(context, processGateway);
         this.control = new ControlRole(context, health, nodes, revocations);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
@@ -385,9 +398,25 @@ public final class Node {
                 + " empty its data directory and join again");
     }
 
-    /** Runs {@code stop} when the JVM is told to end; it must call {@link #stop} before it returns. */
+    /**
+     * When the JVM is told to end, waits for the turn, hands the databases over, and runs {@code stop}. That must call
+     * {@link #stop} before it returns.
+     */
     public Cancellable onJvmShutdown(Runnable stop) {
-        return Membership.onJvmShutdown(system, this::handOver, stop);
+        return Membership.onJvmShutdown(
+                system,
+                () -> {
+                    toldToStop = true;
+                    turn.await(
+                            context.config().getDuration("spg99.cluster.stop-turn-timeout"), StopTurn.ALL_TOLD_LIMIT);
+                    handOver();
+                },
+                stop);
+    }
+
+    /** Whether the JVM was told to end. The node may still be serving. */
+    public boolean isToldToStop() {
+        return toldToStop;
     }
 
     /**

@@ -14,6 +14,7 @@ import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -30,6 +31,12 @@ final class NodeHealth implements Health {
     /** The query reads the rows of all databases. */
     private static final Duration BUILDS_INTERVAL = Duration.ofSeconds(20);
 
+    /**
+     * All control nodes lose the catalog together while the system database moves. If they reported not ready at once,
+     * a load balancer would refuse connections instead of passing on their 503.
+     */
+    private static final Duration CATALOG_GRACE = Duration.ofMinutes(5);
+
     private final NodeContext node;
     private final StorageDiscovery discovery;
     private final SafekeeperRole ownSafekeepers;
@@ -38,6 +45,11 @@ final class NodeHealth implements Health {
 
     /** The result of the latest ping; false until the first one succeeds. */
     private volatile boolean catalogAnswers;
+
+    /** Until when the latest successful ping keeps this node ready. */
+    private volatile Deadline catalogTrusted = Deadline.in(Duration.ZERO);
+
+    private volatile boolean started;
 
     NodeHealth(NodeContext node, StorageDiscovery discovery, SafekeeperRole ownSafekeepers, Drain drain) {
         this.node = node;
@@ -78,7 +90,16 @@ final class NodeHealth implements Health {
 
     /** All roles of the node are running. */
     void onStarted() {
+        started = true;
         checks.onStarted();
+    }
+
+    boolean isReady() {
+        return started && Status.of(readiness(), List.of()) == Status.READY;
+    }
+
+    Set<String> laggingSafekeepers() {
+        return checks.laggingSafekeepers();
     }
 
     void onScrubbed(Scrubber.Status status) {
@@ -90,7 +111,12 @@ final class NodeHealth implements Health {
     }
 
     private void ping(Catalog catalog) {
-        catalog.ping().whenComplete((done, failure) -> catalogAnswers = failure == null);
+        catalog.ping().whenComplete((done, failure) -> {
+            if (failure == null) {
+                catalogTrusted = Deadline.in(CATALOG_GRACE);
+            }
+            catalogAnswers = failure == null;
+        });
     }
 
     @Override
@@ -110,6 +136,10 @@ final class NodeHealth implements Health {
 
     @Override
     public SortedMap<String, RoleHealth> roles() {
+        return roles(catalogAnswers);
+    }
+
+    private SortedMap<String, RoleHealth> roles(boolean controlIsReady) {
         boolean up = Cluster.get(node.system()).selfMember().status().equals(MemberStatus.up());
         String membership = up ? "member of the cluster" : "not a member of the cluster yet";
         SortedMap<String, RoleHealth> roles = new TreeMap<>();
@@ -121,7 +151,7 @@ final class NodeHealth implements Health {
             roles.put(
                     role.word(),
                     switch (role) {
-                        case CONTROL -> catalogHealth();
+                        case CONTROL -> catalogHealth(controlIsReady);
                         case COMPUTE, GATEWAY, PAGESERVER, GENERATION -> new RoleHealth(true, up, membership);
                         case SAFEKEEPER -> safekeeperHealth();
                     });
@@ -132,9 +162,8 @@ final class NodeHealth implements Health {
         return roles;
     }
 
-    private RoleHealth catalogHealth() {
-        return new RoleHealth(
-                true, catalogAnswers, catalogAnswers ? "the catalog answers" : "the catalog does not answer");
+    private RoleHealth catalogHealth(boolean ready) {
+        return new RoleHealth(true, ready, catalogAnswers ? "the catalog answers" : "the catalog does not answer");
     }
 
     private RoleHealth safekeeperHealth() {
@@ -147,10 +176,10 @@ final class NodeHealth implements Health {
 
     /**
      * Like {@link #roles}, but not ready while one of this node's Safekeepers is catching up, or while the node cannot
-     * run databases. Neither keeps its API from working.
+     * run databases. Neither keeps its API from working. It stays ready for a while without the catalog.
      */
     SortedMap<String, RoleHealth> readiness() {
-        SortedMap<String, RoleHealth> roles = roles();
+        SortedMap<String, RoleHealth> roles = roles(catalogTrusted.left().isPositive());
         for (SafekeeperId id : ownSafekeepers.catchingUp()) {
             roles.computeIfPresent(
                     Role.SAFEKEEPER.word(),

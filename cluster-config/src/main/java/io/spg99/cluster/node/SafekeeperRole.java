@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /** Starts the Safekeepers that run on this node, and knows which of them are catching up or failing. */
 final class SafekeeperRole {
@@ -78,6 +79,15 @@ final class SafekeeperRole {
         return node.settings().has(Role.SAFEKEEPER)
                 ? node.settings().safekeepers().stream().map(group()::qualify).toList()
                 : List.of();
+    }
+
+    /** The names of the Safekeepers that complete the group of this node's Safekeeper; empty if it has none. */
+    Set<String> othersOfGroup() {
+        List<String> own = names();
+        return SafekeeperId.ALL.stream()
+                .map(id -> group().qualify(id.value()))
+                .filter(name -> !own.isEmpty() && !own.contains(name))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     /** The names of this node's Safekeepers whose disk has failed lately. */

@@ -26,7 +26,7 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
     private static final String DRAINABLE = "drainable";
 
     static List<String> rolesOfNode(String name) {
-        return List.of(NAME + name, DRAINABLE);
+        return List.of(NAME + name, DRAINABLE, StopTurn.ROLE);
     }
 
     static String roleOfGatewayPort(String port) {

@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,6 +91,19 @@ final class StorageDiscovery {
 
     List<StoreReport> storeReports() {
         return reports.fresh();
+    }
+
+    /** Returns the names of a group's Safekeepers that are unreachable, are being refilled, or have a full disk. */
+    Set<String> unusable(SafekeeperGroup group) {
+        Set<SafekeeperId> reachable = safekeepers(group).reachable().keySet();
+        Set<String> usable = reports.fresh().stream()
+                .filter(report -> report.news().isEmpty())
+                .map(StoreReport::safekeeper)
+                .collect(Collectors.toSet());
+        return SafekeeperId.ALL.stream()
+                .filter(id -> !reachable.contains(id) || !usable.contains(group.qualify(id.value())))
+                .map(id -> group.qualify(id.value()))
+                .collect(Collectors.toSet());
     }
 
     /** Says, for operators, which Safekeepers are being refilled or are waiting for something. */

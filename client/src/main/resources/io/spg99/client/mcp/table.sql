@@ -1,3 +1,4 @@
+/* spg99 */
 -- The table or view $1, in one row.
 SELECT c.oid::regclass::text AS name,
        (pg_identify_object(c.tableoid, c.oid, 0)).type,

@@ -6,6 +6,15 @@ import java.util.regex.Pattern;
 /** Statements that the Gateway runs in its clients' sessions, to carry these from one server connection to another. */
 public final class PlatformStatements {
 
+    /**
+     * Finds the platform's statements among the texts of pg_stat_statements, in Java and in PostgreSQL. The Console and
+     * the MCP server begin theirs with a comment. PostgreSQL counts a client's statement of the same form with them.
+     */
+    public static final String IN_STATISTICS = "^(?:/\\* spg99 \\*/"
+            + "|SELECT \\$1, \\$2, \\$3 WHERE EXISTS \\(SELECT FROM pg_catalog\\.pg_depend WHERE refclassid "
+            + "|(?:SELECT pg_catalog\\.set_config\\(\\$1, \\$2, \\$3\\)|SET (?:LOCAL )?statement_timeout = 0"
+            + "|DISCARD (?:ALL|SEQUENCES)|RESET ALL)$)";
+
     /** As they are sent, or with their constants taken out. */
     private static final Pattern OWN = Pattern.compile(
             "SELECT pg_catalog\\.set_config\\(|SELECT (?:'l'|\\$1), pg_catalog\\.encode\\(|SET (?:LOCAL )?statement_timeout = 0"

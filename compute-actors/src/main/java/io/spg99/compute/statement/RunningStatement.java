@@ -1,6 +1,7 @@
 package io.spg99.compute.statement;
 
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -15,6 +16,8 @@ import java.util.Optional;
  * @param transactionStartedAt when its transaction began
  * @param waitsFor             what PostgreSQL says that it waits for, like {@code Lock: transactionid}
  * @param text                 of the statement, without secrets
+ * @param blockedBy            the processes that hold the lock that it waits for, or wait for it earlier; 0 stands for
+ *                             a prepared transaction. An earlier release sends none.
  */
 public record RunningStatement(
         String id,
@@ -25,4 +28,23 @@ public record RunningStatement(
         Instant startedAt,
         Optional<Instant> transactionStartedAt,
         Optional<String> waitsFor,
-        String text) {}
+        String text,
+        List<Integer> blockedBy) {
+
+    public RunningStatement {
+        blockedBy = blockedBy == null ? List.of() : List.copyOf(blockedBy);
+    }
+
+    public RunningStatement(
+            String id,
+            int process,
+            String user,
+            String application,
+            String state,
+            Instant startedAt,
+            Optional<Instant> transactionStartedAt,
+            Optional<String> waitsFor,
+            String text) {
+        this(id, process, user, application, state, startedAt, transactionStartedAt, waitsFor, text, List.of());
+    }
+}

@@ -31,25 +31,34 @@ public final class StatementWatch {
      */
     private static final int TEXT_FILE_LIMIT_BYTES = 64 << 20;
 
-    /** Sessions that are shown, those with the oldest transaction first. */
+    /** The most sessions that are shown. Those that begin a chain of waits come first, and then the oldest transactions. */
     private static final int RUNNING_LIMIT = 50;
 
     private static final String ID =
             "pid || '.' || (extract(epoch FROM coalesce(query_start, backend_start)) * 1000000)::bigint";
 
-    /** Sessions of the tenant that are at work. The bootstrap superuser, who is the agent, has id 10. */
-    private static final String AT_WORK =
-            " FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname = ? AND usesysid <> 10 AND state <> 'idle'";
+    /**
+     * The tenant's sessions that are not idle, or that block another one, as an idle session can with an advisory lock.
+     * The bootstrap superuser, who is the agent, has id 10. pg_blocking_pids briefly locks all of PostgreSQL's lock
+     * tables, so it is called only for sessions that wait.
+     */
+    private static final String AT_WORK = """
+            WITH session AS MATERIALIZED (
+                SELECT *, CASE WHEN wait_event_type = 'Lock'
+                    THEN ARRAY(SELECT DISTINCT unnest(pg_blocking_pids(pid)) ORDER BY 1) ELSE '{}' END AS blocked_by
+                FROM pg_stat_activity WHERE backend_type = 'client backend' AND datname = ? AND usesysid <> 10),
+            judged AS (SELECT *, pid IN (SELECT unnest(blocked_by) FROM session) AS blocks FROM session),
+            at_work AS MATERIALIZED (SELECT * FROM judged WHERE state <> 'idle' OR blocks)
+            """;
 
-    private static final String RUNNING = "SELECT " + ID + ", pid, usename, application_name, state,"
-            + " coalesce(query_start, backend_start), xact_start, wait_event_type || ': ' || wait_event, query"
-            + AT_WORK
-            + " ORDER BY xact_start NULLS LAST LIMIT " + RUNNING_LIMIT;
+    private static final String RUNNING = AT_WORK + "SELECT " + ID + ", pid, usename, application_name, state,"
+            + " coalesce(query_start, backend_start), xact_start, wait_event_type || ': ' || wait_event, query, blocked_by"
+            + " FROM at_work ORDER BY blocks AND blocked_by = '{}' DESC, xact_start NULLS LAST LIMIT " + RUNNING_LIMIT;
 
-    /** A session that is idle in its transaction has nothing to cancel: what holds others up is the transaction. */
-    private static final String CANCEL =
-            "SELECT CASE WHEN state = 'active' THEN pg_cancel_backend(pid) ELSE pg_terminate_backend(pid) END" + AT_WORK
-                    + " AND " + ID + " = ?";
+    /** An idle session has no statement to cancel. Only its end releases its locks. */
+    private static final String CANCEL = AT_WORK
+            + "SELECT CASE WHEN state = 'active' THEN pg_cancel_backend(pid) ELSE pg_terminate_backend(pid) END"
+            + " FROM at_work WHERE " + ID + " = ?";
 
     /** In the agent's own database: the view has the statements of all of them. */
     private static final String VIEW = "public.pg_stat_statements";
@@ -88,7 +97,8 @@ public final class StatementWatch {
                             row.getTimestamp(6).toInstant(),
                             Optional.ofNullable(row.getTimestamp(7)).map(Timestamp::toInstant),
                             Optional.ofNullable(row.getString(8)),
-                            shown(row.getString(9))));
+                            shown(row.getString(9)),
+                            List.of((Integer[]) row.getArray(10).getArray())));
                 }
             }
         }

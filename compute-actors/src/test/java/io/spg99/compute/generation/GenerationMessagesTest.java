@@ -183,7 +183,8 @@ public class GenerationMessagesTest {
                                 Instant.ofEpochMilli(1),
                                 Optional.of(Instant.ofEpochMilli(1)),
                                 Optional.empty(),
-                                "SELECT 1")),
+                                "SELECT 1",
+                                List.of(0, 11))),
                         Map.of("12.34", true)),
                 new GenerationEvent.Ended(4, true, "stopped on request"));
         assertEquals(
@@ -203,6 +204,20 @@ public class GenerationMessagesTest {
         assertEquals(
                 new PreviousLogins(4, logins),
                 readAs(new GenerationEvent.Logins(4, logins, LoginScope.ALL, 1), PreviousLogins.class));
+    }
+
+    record PreviousStatement(String id, int process, Instant startedAt) {}
+
+    record PreviousRunning(int generation, List<PreviousStatement> statements, Map<String, Boolean> cancelled)
+            implements ComputeMessage {}
+
+    @Test
+    void givenARunningStatementOfThePreviousRelease_thenNothingBlocksIt() {
+        PreviousRunning previous =
+                new PreviousRunning(4, List.of(new PreviousStatement("1.2", 1, Instant.EPOCH)), Map.of());
+        GenerationEvent.Running read = readAs(previous, GenerationEvent.Running.class);
+        assertEquals(List.of(), read.statements().getFirst().blockedBy());
+        assertEquals(previous, readAs(read, PreviousRunning.class));
     }
 
     record PreviousEnded(int generation, boolean orderly, String reason) implements ComputeMessage {}

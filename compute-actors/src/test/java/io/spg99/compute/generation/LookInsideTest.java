@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -217,6 +218,38 @@ class LookInsideTest {
             generation.actor.tell(new GenerationCommand.LookAtStatements(List.of(idle.id())));
             assertEquals(Map.of(idle.id(), true), look(generation).cancelled());
             assertThrows(SQLException.class, () -> run(client, "SELECT 1"));
+        }
+        assertTrue(generation.stop().orderly());
+    }
+
+    @Test
+    void givenAnIdleSessionWithALock_whenAnotherWaitsForIt_thenBothAreShownAndTheBlockerCanBeEnded() throws Exception {
+        TestDatabase.Run generation = database.start(2);
+        WriterAddress writer = generation.configured().writer();
+        try (Connection holder = database.connect(writer);
+                Connection waiter = database.connect(writer);
+                Connection bystander = database.connect(writer)) {
+            run(bystander, "SELECT 1");
+            int process = Integer.parseInt(ask(holder, "SELECT pg_backend_pid() FROM pg_advisory_lock(1)"));
+            FutureTask<String> locked = new FutureTask<>(() -> ask(waiter, "SELECT 'got it' FROM pg_advisory_lock(1)"));
+            Thread.ofVirtual().start(locked);
+            List<RunningStatement> running = new ArrayList<>();
+            await("the blocker, and then the session that it blocks").untilAsserted(() -> {
+                generation.actor.tell(new GenerationCommand.LookAtStatements(List.of()));
+                running.clear();
+                running.addAll(look(generation).statements());
+                assertEquals(
+                        List.of("idle []", "active [" + process + "]"),
+                        running.stream()
+                                .map(one -> one.state() + " " + one.blockedBy())
+                                .toList());
+            });
+            RunningStatement blocker = running.getFirst();
+            assertEquals(process, blocker.process());
+
+            generation.actor.tell(new GenerationCommand.LookAtStatements(List.of(blocker.id())));
+            assertEquals(Map.of(blocker.id(), true), look(generation).cancelled());
+            assertEquals("got it", locked.get());
         }
         assertTrue(generation.stop().orderly());
     }

@@ -73,6 +73,7 @@ final class Migrations {
                     statement.execute(script("table-restores.sql"));
                     statement.execute(script("integrity.sql"));
                     statement.execute(script("imports.sql"));
+                    statement.execute(script("statement-steps.sql"));
                     statement.execute(script("audit.sql"));
                     statement.execute(script("sql-databases.sql"));
                     statement.execute(script("operations.sql"));

@@ -3,13 +3,16 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.batch;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
+import io.spg99.compute.log.PlatformStatements;
 import io.spg99.compute.statement.StatementFigures;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
 
 /** What the statements of databases took, over all of their writers; of each database the {@link #KEPT} that were used last. */
@@ -29,6 +32,22 @@ public final class StatementRows {
                 total_ms = s.total_ms + excluded.total_ms, max_ms = greatest(s.max_ms, excluded.max_ms),
                 rows = s.rows + excluded.rows, blocks_read = s.blocks_read + excluded.blocks_read,
                 blocks_hit = s.blocks_hit + excluded.blocks_hit, last_at = excluded.last_at""";
+
+    private static final String TOTALS = """
+            SELECT query_id, text, calls, total_ms, max_ms, rows, blocks_read, blocks_hit, first_at, last_at
+            FROM catalog.statement WHERE database_id = ? AND (? OR text !~ ?)
+            ORDER BY total_ms DESC, query_id LIMIT ?""";
+
+    private static final String WITHIN = """
+            SELECT query_id, text, p.calls, p.total_ms, max_ms, p.rows, p.blocks_read, p.blocks_hit, first_at, last_at
+            FROM (SELECT database_id, query_id, sum(calls) AS calls, sum(total_ms) AS total_ms, sum(rows) AS rows,
+                    sum(blocks_read) AS blocks_read, sum(blocks_hit) AS blocks_hit
+                FROM catalog.statement_step WHERE database_id = ? AND at >= ? AND at < ? GROUP BY 1, 2) p
+            JOIN catalog.statement USING (database_id, query_id) WHERE ? OR text !~ ?
+            ORDER BY p.total_ms DESC, query_id LIMIT ?""";
+
+    /** @param until is not a part of it */
+    public record Period(Instant since, Instant until) {}
 
     /** @param firstAt since when it is counted */
     public record Row(StatementFigures figures, Instant firstAt, Instant lastAt) {}
@@ -61,6 +80,7 @@ public final class StatementRows {
                             now,
                             now,
                             databaseId));
+            StatementSteps.add(connection, databaseId, executed, now);
             update(connection, """
                     DELETE FROM catalog.statement WHERE database_id = ? AND query_id IN (
                         SELECT query_id FROM catalog.statement WHERE database_id = ?
@@ -68,12 +88,32 @@ public final class StatementRows {
         });
     }
 
-    /** Those that took most time first. */
+    /** Returns the totals of all statements, those that took most time first. */
     public CompletionStage<List<Row>> list(String databaseId, int limit) {
-        String select =
-                "SELECT query_id, text, calls, total_ms, max_ms, rows, blocks_read, blocks_hit, first_at, last_at"
-                        + " FROM catalog.statement WHERE database_id = ? ORDER BY total_ms DESC, query_id LIMIT ?";
-        return sql.query(select, StatementRows::row, databaseId, limit);
+        return totals(databaseId, true, limit);
+    }
+
+    /** @param ofPlatform whether to include the platform's own statements */
+    public CompletionStage<List<Row>> totals(String databaseId, boolean ofPlatform, int limit) {
+        return sql.query(TOTALS, StatementRows::row, databaseId, ofPlatform, PlatformStatements.IN_STATISTICS, limit);
+    }
+
+    /** Widens a period to whole steps, and cuts off what is not kept and what has not happened yet. */
+    public Period period(Optional<Instant> since, Optional<Instant> until) {
+        Instant now = clock.instant();
+        Instant earliest = StatementSteps.earliest(now);
+        UnaryOperator<Instant> kept = time -> time.isBefore(earliest) ? earliest : time.isAfter(now) ? now : time;
+        return new Period(
+                StatementSteps.floor(kept.apply(since.orElse(earliest)), now),
+                kept.apply(StatementSteps.ceiling(kept.apply(until.orElse(now)), now)));
+    }
+
+    /** Like {@link #totals}, but only the figures of a {@link #period} count. The maximum is still that of all time. */
+    public CompletionStage<List<Row>> within(String databaseId, Period period, boolean ofPlatform, int limit) {
+        Object[] values = {
+            databaseId, period.since(), period.until(), ofPlatform, PlatformStatements.IN_STATISTICS, limit
+        };
+        return sql.query(WITHIN, StatementRows::row, values);
     }
 
     private static Row row(ResultSet row) throws SQLException {

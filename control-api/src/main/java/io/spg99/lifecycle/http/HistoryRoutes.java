@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.database.HistoryReply;
@@ -16,6 +17,7 @@ import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
 import io.spg99.storage.wal.Lsn;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,10 +81,19 @@ final class HistoryRoutes {
     private CompletionStage<HttpResponse> losses(ApiRequest request) {
         return DatabaseRoutes.findEvenIfOutdated(catalog, request)
                 .thenCompose(found -> services.databases().describe(found.id()).thenApply(reply -> {
-                    Action action = OPERATIONS.get(request.query(OPERATION).orElse("restore"));
+                    String operation = request.query(OPERATION).orElse("restore");
+                    if (operation.equals("delete")) {
+                        return Responses.ok(Map.of(
+                                "losses",
+                                List.of(),
+                                "kept_seconds",
+                                keptFor(reply).map(Duration::toSeconds)));
+                    }
+                    Action action = OPERATIONS.get(operation);
                     if (action == null) {
                         throw ApiError.parameter(
-                                OPERATION, "must be one of restore, reset, build_change, logical_replication_off");
+                                OPERATION,
+                                "must be one of restore, reset, build_change, logical_replication_off, delete");
                     }
                     DatabaseView view = reply instanceof DatabaseReply.Described now
                             ? now.view()
@@ -94,6 +105,14 @@ final class HistoryRoutes {
                     return Responses.ok(
                             Map.of("losses", Preflight.check(action, facts).losses()));
                 }));
+    }
+
+    /** The database's actor is asked, because only the compute nodes read the setting. */
+    private Optional<Duration> keptFor(DatabaseReply reply) {
+        if (!services.nodes().membersWithout(Feature.UNDELETE.format()).isEmpty()) {
+            return Optional.of(Duration.ZERO);
+        }
+        return reply instanceof DatabaseReply.Described described ? described.keptFor() : Optional.empty();
     }
 
     private CompletionStage<HttpResponse> restore(ApiRequest request) {

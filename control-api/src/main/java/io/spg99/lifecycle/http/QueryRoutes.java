@@ -8,6 +8,7 @@ import io.spg99.lifecycle.catalog.StatementRows;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.StatementsSeen;
 import io.spg99.lifecycle.operation.Refused;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,26 +25,41 @@ record QueryRoutes(Catalog catalog, Databases databases) {
     List<Route> routes() {
         String all = "/v2/tenants/{tenant}/dbs/{database}/queries";
         return List.of(
-                Route.get(all, this::list).query("limit"),
+                Route.get(all, this::list).query("limit", "since", "until", "platform"),
                 // A key that may stop the database may also cancel a statement.
                 Route.post(all + "/{query}/cancel", this::cancel).needs(Permission.CAN_SCALE));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
+        Optional<Instant> since = request.time("since");
+        Optional<Instant> until = request.time("until");
+        if (since.isPresent() && !since.get().isBefore(until.orElseGet(Instant::now))) {
+            throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past");
+        }
+        boolean ofPlatform = request.flag("platform");
+        StatementRows statements = catalog.statements();
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(database -> databases
                         .look(database.id(), Optional.empty())
-                        .thenCompose(seen -> catalog.statements()
-                                .list(database.id(), limit)
-                                .thenApply(rows -> answer(seen, rows, limit))));
+                        .thenCompose(seen -> {
+                            // The look has stored the newest figures, so a period that ends now must be fixed after it.
+                            Optional<StatementRows.Period> period =
+                                    since.or(() -> until).map(any -> statements.period(since, until));
+                            return period.map(wanted -> statements.within(database.id(), wanted, ofPlatform, limit))
+                                    .orElseGet(() -> statements.totals(database.id(), ofPlatform, limit))
+                                    .thenApply(rows -> answer(seen, period, rows, limit));
+                        }));
     }
 
-    private static HttpResponse answer(StatementsSeen seen, List<StatementRows.Row> rows, int limit) {
+    private static HttpResponse answer(
+            StatementsSeen seen, Optional<StatementRows.Period> period, List<StatementRows.Row> rows, int limit) {
         Map<String, Object> json = new LinkedHashMap<>();
         json.put("awake", seen.awake());
         json.put("running", seen.running().stream().map(QueryRoutes::running).toList());
-        json.put("items", rows.stream().map(QueryRoutes::item).toList());
+        json.put("since", period.map(StatementRows.Period::since));
+        json.put("until", period.map(StatementRows.Period::until));
+        json.put("items", rows.stream().map(row -> item(row, period.isEmpty())).toList());
         json.put("limit", limit);
         return Responses.ok(json);
     }
@@ -58,11 +74,13 @@ record QueryRoutes(Catalog catalog, Databases databases) {
         json.put("started_at", statement.startedAt());
         json.put("transaction_started_at", statement.transactionStartedAt());
         json.put("waits_for", statement.waitsFor());
+        json.put("blocked_by", statement.blockedBy());
         json.put("query", statement.text());
         return json;
     }
 
-    private static Map<String, Object> item(StatementRows.Row row) {
+    /** PostgreSQL keeps only one maximum for a server's whole run, so a period has none. */
+    private static Map<String, Object> item(StatementRows.Row row, boolean withMaximum) {
         StatementFigures figures = row.figures();
         Map<String, Object> json = new LinkedHashMap<>();
         // Clients that know no whole numbers beyond 2^53 would change it.
@@ -70,7 +88,9 @@ record QueryRoutes(Catalog catalog, Databases databases) {
         json.put("calls", figures.calls());
         json.put("total_ms", rounded(figures.totalMillis()));
         json.put("mean_ms", rounded(figures.totalMillis() / figures.calls()));
-        json.put("max_ms", rounded(figures.maxMillis()));
+        if (withMaximum) {
+            json.put("max_ms", rounded(figures.maxMillis()));
+        }
         json.put("rows", figures.rows());
         json.put("blocks_read", figures.blocksRead());
         json.put("blocks_hit", figures.blocksHit());

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.Account;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Plan;
 import io.spg99.lifecycle.catalog.Scope;
+import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.catalog.UsageRows;
 import io.spg99.lifecycle.catalog.UsageRows.OfDatabase;
 import io.spg99.lifecycle.operation.Rights;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
@@ -32,7 +34,7 @@ record UsageRoutes(Catalog catalog) {
 
     List<Route> routes() {
         return List.of(
-                Route.get("/v2/account/usage", this::get).query("from", "to", "limit"),
+                Route.get("/v2/account/usage", this::get).query("from", "to", "tenant", "limit"),
                 Route.post("/v2/account/plan", this::choose).forAdmins().body(List.of("plan")));
     }
 
@@ -46,11 +48,30 @@ record UsageRoutes(Catalog catalog) {
             throw ApiError.parameter("from", "must be before \"to\", by " + LONGEST.toDays() + " days at most");
         }
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
-        return catalog.usage()
-                .read(request.key().tenantId(), from, end)
+        return tenantId(request)
+                .thenCompose(tenantId -> catalog.usage().read(tenantId, from, end))
                 .thenCombine(
                         catalog.account(),
                         (usage, account) -> Responses.ok(json(usage, from, end, limit, plan(request, account))));
+    }
+
+    /** Returns the only tenant whose usage counts, or empty for all. */
+    private CompletionStage<Optional<String>> tenantId(ApiRequest request) {
+        Optional<String> name = request.query("tenant");
+        if (name.isEmpty()) {
+            return CompletableFuture.completedStage(request.key().tenantId());
+        }
+        if (name.get().contains("\0")) {
+            throw noTenant();
+        }
+        return catalog.tenants()
+                .find(name.get())
+                .thenApply(found -> Optional.of(
+                        found.map(Tenant::id).filter(request.key()::sees).orElseThrow(UsageRoutes::noTenant)));
+    }
+
+    private static ApiError noTenant() {
+        return ApiError.parameter("tenant", "does not name an existing tenant: GET /v2/tenants lists them");
     }
 
     /** Returns the account's plan, unless the key is limited to one tenant. */

@@ -58,7 +58,8 @@ final class FakeDatabases implements Databases, Histories {
             Instant.parse("2026-12-18T12:00:00Z"),
             Optional.empty(),
             Optional.of("Lock: relation"),
-            "SELECT 1");
+            "SELECT 1",
+            List.of(5));
 
     private record Known(DatabaseSpec spec, String state) {}
 

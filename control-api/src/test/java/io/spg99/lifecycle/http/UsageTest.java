@@ -11,6 +11,7 @@ import io.spg99.lifecycle.metrics.Sample;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.StreamSupport;
@@ -100,6 +101,18 @@ class UsageTest {
         JsonNode others = API.with(secret).get("/v2/account/usage").json();
         assertEquals(0, others.path("total").asInt());
         assertTrue(others.path("plan").isNull());
+        JsonNode ofTenant = API.get("/v2/account/usage?tenant=used").json();
+        assertEquals(List.of(id), ofTenant.path("databases").findValuesAsText("id"));
+        assertEquals(0.5, ofTenant.path("cu_hours").asDouble());
+        assertEquals(
+                0,
+                API.get("/v2/account/usage?tenant=other").json().path("total").asInt());
+        TestApi.Answer unknown = API.get("/v2/account/usage?tenant=nobody");
+        assertEquals(400, unknown.status());
+        assertEquals(400, API.get("/v2/account/usage?tenant=%00").status());
+        assertEquals(
+                unknown.text("message"),
+                API.with(secret).get("/v2/account/usage?tenant=used").text("message"));
         assertEquals(
                 400,
                 API.get("/v2/account/usage?from=2026-01-02T00:00:00Z&to=2026-01-01T00:00:00Z")

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.preflight.Obstacle;
+import java.time.Duration;
 import java.util.Optional;
 
 /** What a Database actor answers. */
@@ -22,7 +23,12 @@ public sealed interface DatabaseReply extends LifecycleMessage {
         }
     }
 
-    record Described(DatabaseView view) implements DatabaseReply {}
+    /** @param keptFor how long a deletion by the API would keep the data; an earlier release does not say it */
+    record Described(DatabaseView view, Optional<Duration> keptFor) implements DatabaseReply {
+        public Described(DatabaseView view) {
+            this(view, Optional.empty());
+        }
+    }
 
     /** The state forbids it; the caller must change something first. */
     record Conflict(String message) implements DatabaseReply {}

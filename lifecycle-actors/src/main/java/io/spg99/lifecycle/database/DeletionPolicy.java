@@ -46,6 +46,13 @@ public record DeletionPolicy(Duration period, Function<String, CompletionStage<B
         return period;
     }
 
+    /** Like {@link #periodOf(Tunables)}, but zero for a database whose creation has not ended. */
+    public Duration periodOf(DatabaseState.Existing database) {
+        boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
+                && database.timelines().replacedAt().isEmpty();
+        return neverUsable ? Duration.ZERO : periodOf(database.spec().tunables());
+    }
+
     /** Returns the period of a database that SQL drops, or that reaches its expiry. */
     public Duration shortPeriod() {
         return period.compareTo(SHORT_PERIOD) > 0 ? SHORT_PERIOD : period;

@@ -115,9 +115,7 @@ public record Deletions(
 
     /** @param replyTo empty if the database has expired */
     private Step.Go delete(Existing database, boolean dropped, Optional<ActorRef<DatabaseReply>> replyTo) {
-        boolean neverUsable = database.lifecycle() == Lifecycle.CREATING
-                && database.timelines().replacedAt().isEmpty();
-        if (neverUsable || !period(database, dropped, replyTo).isPositive()) {
+        if (!policy().periodOf(database).isPositive()) {
             return answered(removal.begin(reason(replyTo)), replyTo);
         }
         return Step.act(() -> actor.context()

@@ -99,7 +99,10 @@ public final class DatabaseStatus {
     /** Describes the database with the last known values. */
     public DatabaseReply describe(DatabaseState state) {
         return state instanceof Existing database
-                ? new DatabaseReply.Described(view(database))
+                ? new DatabaseReply.Described(
+                        view(database),
+                        Optional.of(
+                                actor.services().historyServices().deletions().periodOf(database)))
                 : new DatabaseReply.NotFound();
     }
 

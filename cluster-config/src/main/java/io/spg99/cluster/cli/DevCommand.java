@@ -94,6 +94,7 @@ final class DevCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        ConsoleLog.enable(false);
         DevPlatform platform = DevPlatform.start(
                 new DevPlatform.Options(
                         data, httpPort, gatewayPort, safekeepers, clusterPort(), idleTimeout, settings(), reset),

@@ -133,6 +133,7 @@ final class NodeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        ConsoleLog.enable(roles.isEmpty());
         if (roles.isEmpty() && config != null) {
             ClusterNode.run(config, this::say);
             return 0;
@@ -205,7 +206,7 @@ final class NodeCommand implements Callable<Integer> {
     private void say(String line) {
         if (spec != null) {
             PrintWriter out = spec.commandLine().getOut();
-            out.println(line);
+            out.println(ConsoleLog.progress(line));
             out.flush();
         }
     }

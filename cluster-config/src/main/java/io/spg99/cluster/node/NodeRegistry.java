@@ -31,6 +31,9 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.cluster.ClusterEvent;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.cluster.typed.Subscribe;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps this node's copy of the {@link NodeRecords} equal to the other copies, and drains this node when they say so.
@@ -51,6 +54,11 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     /** The actor has this name on every node. */
     static final String NAME = "node-registry";
+
+    /** The logger whose lines also go to standard error. */
+    static final String MEMBERSHIP_LOG = "membership";
+
+    private static final Logger MEMBERSHIP = LoggerFactory.getLogger(MEMBERSHIP_LOG);
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -168,6 +176,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         }
         SeenMember before = members.get(event.member().uniqueAddress().longUid());
         SeenMember member = SeenMember.of(event.member(), before == null || before.reachable(), now());
+        logChange(before, member);
         if (member.stage().running()) {
             members.put(member.uid(), member);
         } else {
@@ -185,8 +194,35 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
         report(false);
     }
 
+    private static void logChange(@Nullable SeenMember before, SeenMember member) {
+        if (before == null ? !member.stage().running() : before.stage() == member.stage()) {
+            return;
+        }
+        String change = switch (member.stage()) {
+            case JOINING -> "is joining";
+            case UP -> "is up";
+            case LEAVING -> "is leaving";
+            case DOWN, STOPPED, REMOVED ->
+                before != null && before.stage() == Stage.LEAVING ? "has left" : "was removed from the cluster";
+        };
+        logMember(member, change);
+    }
+
+    private static void logMember(SeenMember member, String change) {
+        MEMBERSHIP.info(
+                "node {} {}: address={} version={}",
+                member.name(),
+                change,
+                member.facts().address(),
+                member.facts().version());
+    }
+
     private void onReachability(ClusterEvent.ReachabilityEvent event) {
         boolean reachable = event instanceof ClusterEvent.ReachableMember;
+        SeenMember known = members.get(event.member().uniqueAddress().longUid());
+        if (known != null && known.reachable() != reachable && known.stage() != Stage.LEAVING) {
+            logMember(known, reachable ? "is reachable again" : "is unreachable");
+        }
         members.computeIfPresent(
                 event.member().uniqueAddress().longUid(), (uid, member) -> member.withReachable(reachable, now()));
         reported = Optional.empty();

@@ -39,7 +39,7 @@ final class StopTurn {
     /** A member with this role answers an {@link Ask}. */
     static final String ROLE = "stops-in-turn";
 
-    private static final Logger LOG = LoggerFactory.getLogger(StopTurn.class);
+    private static final Logger LOG = LoggerFactory.getLogger(NodeRegistry.MEMBERSHIP_LOG);
 
     /** The actor has this name on every node. */
     private static final String ACTOR = "stop-turn";

@@ -1,17 +1,27 @@
 package io.spg99.cluster.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.joran.spi.JoranException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.storage.postgres.LogNames;
+import java.io.ByteArrayOutputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -25,9 +35,25 @@ final class LogTest {
     private static final String TAME = "a b [31mc 31md e f 2026 INFO forged";
 
     private static LoggerContext logTo(Path directory) throws JoranException {
+        return logTo(directory, "off");
+    }
+
+    /** Returns a log whose standard error is {@code errors}. */
+    private static LoggerContext logTo(Path directory, String console, OutputStream errors) throws JoranException {
+        PrintStream real = System.err;
+        System.setErr(new PrintStream(errors, false, StandardCharsets.UTF_8));
+        try {
+            return logTo(directory, console);
+        } finally {
+            System.setErr(real);
+        }
+    }
+
+    private static LoggerContext logTo(Path directory, String console) throws JoranException {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
         context.putProperty("spg99.log.dir", directory.toString());
+        context.putProperty("spg99.log.console", console);
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(context);
         configurator.doConfigure(LogTest.class.getResource("/logback.xml"));
@@ -64,6 +90,67 @@ final class LogTest {
                 Files.readAllLines(directory.resolve("spg99.log")).stream()
                         .map(line -> line.substring(line.indexOf("] ") + 2))
                         .toList());
+    }
+
+    @Test
+    void givenTextOnTheConsole_thenItHasTheWarningsAndTheMembersAsTheFileHasThem(@TempDir Path directory)
+            throws Exception {
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        LoggerContext context = logTo(directory, "text", errors);
+        context.getLogger("test").info("only for the file");
+        context.getLogger("test").warn("user {}", HOSTILE);
+        context.getLogger("membership").info("node db2 is up");
+        context.stop();
+
+        List<String> file = Files.readAllLines(directory.resolve("spg99.log"));
+        assertEquals(3, file.size());
+        Awaitility.await().untilAsserted(() -> assertEquals(file.subList(1, 3), lines(errors)));
+    }
+
+    @Test
+    void givenJsonOnTheConsole_thenAnErrorWithItsExceptionIsOneObject(@TempDir Path directory) throws Exception {
+        LogNames.put("d-19", "acme", "shop");
+        ByteArrayOutputStream errors = new ByteArrayOutputStream();
+        LoggerContext context = logTo(directory, "json", errors);
+        context.getMDCAdapter().setContextMap(Map.of("database", "d-19"));
+        context.getLogger("test").error("user \"x\" {}", HOSTILE, new IllegalStateException("broken"));
+        context.stop();
+
+        Awaitility.await().until(() -> errors.toString(StandardCharsets.UTF_8).endsWith("\n"));
+        assertEquals(1, lines(errors).size());
+        JsonNode line = new ObjectMapper().readTree(lines(errors).getFirst());
+        assertEquals("ERROR", line.path("level").asText());
+        assertEquals("test", line.path("logger").asText());
+        assertEquals("d-19", line.path("database").asText());
+        assertFalse(Instant.parse(line.path("time").asText()).isAfter(Instant.now()));
+        String message = line.path("message").asText();
+        assertTrue(message.startsWith("acme/shop user \"x\" a"), message);
+        assertTrue(message.chars().noneMatch(Character::isISOControl), message);
+        assertTrue(line.path("exception").asText().startsWith("java.lang.IllegalStateException: broken\n"));
+    }
+
+    @Test
+    void givenAConsoleThatNobodyReads_thenLoggingGoesOnAndTheFileHasEveryLine(@TempDir Path directory)
+            throws Exception {
+        CompletableFuture<Void> read = new CompletableFuture<>();
+        LoggerContext context = logTo(directory, "text", new OutputStream() {
+            @Override
+            public void write(int b) {
+                read.join();
+            }
+        });
+        int count = 2 * ConsoleLog.MOST_WAITING;
+        for (int i = 0; i < count; i++) {
+            context.getLogger("test").error("line {}", i);
+        }
+        context.stop();
+        read.complete(null);
+
+        assertEquals(count, Files.readAllLines(directory.resolve("spg99.log")).size());
+    }
+
+    private static List<String> lines(ByteArrayOutputStream errors) {
+        return errors.toString(StandardCharsets.UTF_8).lines().toList();
     }
 
     @Test

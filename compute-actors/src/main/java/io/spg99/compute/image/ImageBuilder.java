@@ -86,10 +86,16 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
         }
     }
 
-    private ImageInfo runPrograms(String key, Path pgdata) throws IOException {
+    void initdb(Path pgdata) throws IOException {
         List<String> initdb = new ArrayList<>(List.of(binaries.program("initdb").toString(), "--pgdata=" + pgdata));
         initdb.addAll(INITDB);
+        // Single-user mode reads it from the file that initdb writes. The image has no such file.
+        initdb.add(PostgresBinaries.INITDB_WITHOUT_HUGE_PAGES);
         run("", initdb);
+    }
+
+    private ImageInfo runPrograms(String key, Path pgdata) throws IOException {
+        initdb(pgdata);
         Extension.install(binaries);
         singleUser(pgdata, "template1", IN_TEMPLATE1);
         singleUser(pgdata, BaseImages.AGENT_DATABASE, IN_AGENT_DATABASE);

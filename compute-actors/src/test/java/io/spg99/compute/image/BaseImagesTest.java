@@ -12,10 +12,13 @@ import com.github.luben.zstd.Zstd;
 import io.spg99.compute.testing.TestPlatform;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -146,6 +149,22 @@ class BaseImagesTest {
                 System.setProperty(PREPARED, before);
             }
         }
+    }
+
+    @Test
+    void whenAnImageIsMade_thenInitdbAndSingleUserModeAskForNoHugePages() throws Exception {
+        Path pgdata = platform.user()
+                .createPrivateDirectory(platform.directory("huge").resolve("own"))
+                .resolve("data");
+
+        new ImageBuilder(platform.binaries(), platform.user()).initdb(pgdata);
+
+        String postgres = platform.binaries().program("postgres").toString();
+        List<String> show = List.of(postgres, "-D", pgdata.toString(), "-C", "huge_pages");
+        assertEquals(
+                "off",
+                Programs.run(platform.user(), show, PostgresProcess.environment(), "", Limits.HANG)
+                        .strip());
     }
 
     private static final String PREPARED = "spg99.prepared";

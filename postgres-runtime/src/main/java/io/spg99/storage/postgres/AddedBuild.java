@@ -61,6 +61,7 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
                     List.of(
                             binaries.program("initdb").toString(),
                             "--no-sync",
+                            PostgresBinaries.INITDB_WITHOUT_HUGE_PAGES,
                             "--auth=reject",
                             "--locale=C",
                             "--pgdata=" + pgdata),

@@ -44,6 +44,9 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
         static final Layout PREFIX = new Layout("bin", "lib/postgresql", "share/postgresql");
     }
 
+    /** In a container that has no huge pages, PostgreSQL can map them, and is killed when it first uses one. */
+    public static final String INITDB_WITHOUT_HUGE_PAGES = "--set=huge_pages=off";
+
     /** In the layout of the artifact. */
     public PostgresBinaries(Path home, String version) {
         this(home, version, Layout.PREFIX);

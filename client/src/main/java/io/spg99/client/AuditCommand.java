@@ -2,11 +2,17 @@ package io.spg99.client;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** {@code spg99 audit}, which prints the audit log. */
 final class AuditCommand {
+
+    private static final String PATH = "/v2/audit";
+
+    /** The other actions have the names of the API's operations. */
+    private static final List<String> ACTIONS_WITHOUT_ROUTE = List.of("logIn", "logOut");
 
     private static final int DEFAULT_LIMIT = 50;
 
@@ -41,6 +47,9 @@ final class AuditCommand {
             entries.addAll(page.items("items"));
             before = page.isNull("next_before") ? "" : page.text("next_before");
         } while (!before.isEmpty() && entries.size() < limit);
+        if (entries.isEmpty()) {
+            requireKnownFilters(call);
+        }
         Output output = call.output();
         output.list(
                 output.isTable() ? entries.stream().map(AuditCommand::row).toList() : entries,
@@ -69,12 +78,7 @@ final class AuditCommand {
     }
 
     private static String path(Call call) {
-        if (call.has("--tenant") && call.optionalArgument(0).isPresent()) {
-            throw Failure.wrongCall("name the tenant once: as the argument, or with --tenant");
-        }
-        String object =
-                call.optionalArgument(0).or(() -> call.value("--tenant")).orElse("");
-        String path = Api.query("/v2/audit", object.contains("/") ? "database" : "tenant", object);
+        String path = pathOf(call.argumentOrTenant().orElse(""));
         for (String name : List.of("since", "until")) {
             String time = call.value("--" + name)
                     .map(text -> Times.past("--" + name, text))
@@ -85,6 +89,57 @@ final class AuditCommand {
             path = Api.query(path, name, call.value("--" + name).orElse(""));
         }
         return path;
+    }
+
+    private static String pathOf(String object) {
+        return Api.query(PATH, object.contains("/") ? "database" : "tenant", object);
+    }
+
+    /** A mistyped filter must not look like a log without such entries. What is deleted or revoked still has its entries. */
+    private static void requireKnownFilters(Call call) {
+        Api api = call.api();
+        call.argumentOrTenant()
+                .filter(object -> !object.isBlank() && hasNoEntry(api, pathOf(object)))
+                .ifPresent(object -> api.get(DatabaseName.pathOfEither(object)));
+        unseen(call, "key").ifPresent(key -> requireKey(api, key));
+        unseen(call, "action").ifPresent(action -> requireAction(api, action));
+    }
+
+    /** Returns the value of a filter if no entry at all has it. */
+    private static Optional<String> unseen(Call call, String filter) {
+        return call.value("--" + filter)
+                .map(String::strip)
+                .filter(value -> !value.isEmpty() && hasNoEntry(call.api(), Api.query(PATH, filter, value)));
+    }
+
+    private static boolean hasNoEntry(Api api, String path) {
+        return api.get(Api.query(path, "limit", "1")).items("items").isEmpty();
+    }
+
+    private static void requireKey(Api api, String key) {
+        if (api.getIfAllowed("/v2/keys?limit=1").isPresent()
+                && api.all("/v2/keys").stream()
+                        .noneMatch(
+                                one -> List.of(one.text("name"), one.text("id")).contains(key))) {
+            throw Failure.failed("there is no API key '%s': 'spg99 key list' lists the keys".formatted(key));
+        }
+    }
+
+    private static void requireAction(Api api, String action) {
+        List<String> actions = Stream.concat(
+                        api.get("/v2/openapi.json").get("paths").fields().values().stream()
+                                .flatMap(methods -> methods.fields().values().stream())
+                                .map(operation -> operation.text("operationId")),
+                        ACTIONS_WITHOUT_ROUTE.stream())
+                .toList();
+        if (!actions.contains(action)) {
+            throw Failure.wrongCall("--action %s: there is no such action; %s"
+                    .formatted(
+                            action,
+                            Spelling.nearest(action, actions.stream())
+                                    .map(meant -> "did you mean " + meant + "?")
+                                    .orElse("'spg99 audit' shows the action of each entry")));
+        }
     }
 
     private static Json row(Json entry) {

@@ -104,13 +104,25 @@ final class Call {
         List<String> names = command.argumentNames();
         for (int i = arguments.size(); i < names.size(); i++) {
             if (!names.get(i).startsWith("[")) {
-                String choices = names.get(i).equals("PROFILE") ? ": give " + Size.choices() : "";
+                String choices = names.get(i).equals(Size.PLACEHOLDER) ? ": give " + Size.choices() : "";
                 throw Failure.wrongCall("%s is missing%s; %s".formatted(names.get(i), choices, usage()));
             }
         }
         if (!command.passesOn() && arguments.size() > names.size()) {
             throw Failure.wrongCall("unexpected argument '%s'; %s".formatted(arguments.get(names.size()), usage()));
         }
+    }
+
+    /** Says how a duration such as {@code 1M} is read. The options for which that could delete data refuse it. */
+    void explainDurations() {
+        command.options().stream()
+                .filter(option -> List.of("TIME", "MOMENT").contains(option.value()))
+                .map(Option::name)
+                .filter(name ->
+                        !List.of("--history-retention", "--expires", "--valid").contains(name))
+                .forEach(name -> value(name)
+                        .flatMap(text -> Durations.ambiguity(text.replaceFirst("^-|(?i) +ago$", "")))
+                        .ifPresent(advice -> say("%s is read as minutes. %s.".formatted(name, advice))));
     }
 
     private String usage() {
@@ -187,6 +199,14 @@ final class Call {
 
     DatabaseName database() {
         return DatabaseName.parse(argument(0));
+    }
+
+    /** Returns what the first argument or {@code --tenant} names, for a command that takes either. */
+    Optional<String> argumentOrTenant() {
+        if (has("--tenant") && !arguments.isEmpty()) {
+            throw Failure.wrongCall("name the tenant once: as the argument, or with --tenant");
+        }
+        return optionalArgument(0).or(() -> value("--tenant"));
     }
 
     /** How long {@code --wait} waits. */

@@ -26,7 +26,7 @@ record Command(
      */
     record Option(List<String> names, String value, String description) {
 
-        /** @param form {@code --yes}, {@code --size PROFILE} or {@code -f, --file FILE} */
+        /** @param form {@code --yes}, {@code --size SIZE} or {@code -f, --file FILE} */
         static Option of(String form, String description) {
             int space = form.lastIndexOf(' ');
             boolean hasValue = space > 0 && form.charAt(space + 1) != '-';

@@ -38,6 +38,7 @@ record CommandLine(List<Command> commands) {
             return;
         }
         call.checkArguments();
+        call.explainDurations();
         command.action().run(call);
     }
 

@@ -136,7 +136,7 @@ final class Completion {
             }
             case "NODE" -> NodeCommands.nodes(call).stream().map(node -> node.text("name"));
             case "GROUP" -> GroupCommands.groups(call).stream().map(group -> group.text("group"));
-            case "PROFILE" -> Stream.of(Size.values()).map(Size::name);
+            case Size.PLACEHOLDER -> Stream.of(Size.values()).map(Size::name);
             default -> choices.stream();
         };
     }

@@ -3,6 +3,7 @@ package io.spg99.client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -28,6 +29,9 @@ final class DatabaseCommands {
             "EXPIRES=expires_at",
             "IMPORT=import_status");
 
+    /** The words of the Console and the manual for two states. */
+    private static final Map<String, String> STATE_NAMES = Map.of("asleep", "stopped", "awake", "ready");
+
     private static final List<String> STATES =
             List.of("creating", "stopped", "booting", "ready", "stopping", "error", "deleting");
 
@@ -38,7 +42,7 @@ final class DatabaseCommands {
     static List<Command> all() {
         return List.of(
                 Command.of("db list", "[TENANT]", "List all databases, or those of one tenant.", DatabaseCommands::list)
-                        .option("--state STATE", "List only databases in this state, such as stopped, ready or error.")
+                        .option("--state STATE", "List only databases in this state, such as asleep, awake or error.")
                         .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
                         .examples("", "acme --state ready", "--deleted"),
@@ -80,7 +84,7 @@ final class DatabaseCommands {
                         .examples("acme/shop --wait"),
                 Watch.optional(Command.of(
                                 "db scale",
-                                "TENANT/DB PROFILE",
+                                "TENANT/DB SIZE",
                                 "Change the size of a database. Clients stay connected.",
                                 DatabaseCommands::scale))
                         .examples("acme/shop L2 --wait"),
@@ -130,7 +134,7 @@ final class DatabaseCommands {
                                 call -> ExportCommand.run(call))
                         .option("--at MOMENT", "The moment to dump: " + BranchCommands.MOMENT + " (default: now).")
                         .option("--force", "Replace FILE if it exists.")
-                        .option("--size PROFILE", "The size of the temporary branch that is dumped (default: L1)."))
+                        .option("--size SIZE", "The size of the temporary branch that is dumped (default: L1)."))
                 .examples("acme/shop shop.dump", "acme/shop before.dump --at '2h ago'");
     }
 
@@ -151,19 +155,28 @@ final class DatabaseCommands {
             DeletionCommands.list(call);
             return;
         }
-        Optional<String> state = call.value("--state");
+        Optional<String> state = call.value("--state").map(DatabaseCommands::state);
         if (call.has("--watch")) {
             Watch.untilInterrupted(call, output -> print(output, databases(call, state)));
         }
         List<Json> found = databases(call, state);
         print(call.output(), found);
         if (found.isEmpty()) {
-            String advice = state.isEmpty() || STATES.contains(state.get())
-                    ? "'spg99 db create TENANT/DB' creates one."
-                    : "The states are " + String.join(", ", STATES) + ".";
             String filter = state.map(word -> " has the state " + word).orElse("");
-            call.say("No database on %s%s. %s".formatted(call.serverUrl(), filter, advice));
+            call.say("No database on %s%s. 'spg99 db create TENANT/DB' creates one."
+                    .formatted(call.serverUrl(), filter));
         }
+    }
+
+    /** Returns the API's word for a state. An empty list for a mistyped one would look like an answer. */
+    private static String state(String typed) {
+        String word = typed.strip().toLowerCase(Locale.ROOT);
+        String state = STATE_NAMES.getOrDefault(word, word);
+        if (!STATES.contains(state)) {
+            throw Failure.wrongCall("--state %s: must be one of asleep, awake, %s; --deleted lists deleted databases"
+                    .formatted(typed, String.join(", ", STATES)));
+        }
+        return state;
     }
 
     /** Leaves out the optional columns in which no database has a value. */

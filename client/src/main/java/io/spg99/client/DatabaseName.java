@@ -12,6 +12,11 @@ record DatabaseName(String tenant, String database) {
         return new DatabaseName(parts[0], parts[1]);
     }
 
+    /** Returns the path of a database, or of a tenant if the name has no slash. */
+    static String pathOfEither(String name) {
+        return name.contains("/") ? parse(name).path() : Api.path("v2", "tenants", name);
+    }
+
     String path() {
         return Api.path("v2", "tenants", tenant, "dbs", database);
     }

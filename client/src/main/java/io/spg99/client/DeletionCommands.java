@@ -96,13 +96,17 @@ final class DeletionCommands {
         if (Watch.wanted(call)) {
             Watch.gone(call, database);
         }
+        call.output()
+                .text(
+                        (Watch.wanted(call) ? "Deleted %s%s." : "Deleting %s%s.")
+                                .formatted(name, purge ? " for good" : ""),
+                        deleted);
         if (!staying.isEmpty()) {
             call.say(staying);
         }
         if (!purge) {
             KeptDatabases.sayHowLong(call, name, deleted);
         }
-        call.printOne(deleted);
     }
 
     /** A request that names the ID cannot reach another database, also if it is sent again after a lost answer. */
@@ -137,7 +141,8 @@ final class DeletionCommands {
         }
         call.confirm("Remove the data of %s on %s for good? It was deleted at %s."
                 .formatted(name, call.serverUrl(), database.text("deleted_at")));
-        call.printOne(call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL));
+        Json purged = call.api().call("DELETE", Api.query(pathById(database), "purge", "true"), Json.NULL);
+        call.output().text("Removing the data of %s for good.".formatted(name), purged);
     }
 
     /** Returns a sentence, or nothing if the database has no branches. */

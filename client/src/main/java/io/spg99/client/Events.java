@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -21,10 +22,14 @@ final class Events {
     private Events() {}
 
     static Command command() {
-        return Command.of("events", "", "Show the state changes of databases.", Events::run)
+        return Command.of(
+                        "events",
+                        "[TENANT/DB]",
+                        "Show the state changes of one database, of a tenant's, or of all.",
+                        Events::run)
                 .option("-f, --follow", "Keep printing new events, until Ctrl-C.")
                 .option("--since TIME", "The start: a date, a time, or how long ago (default: 1h; with --follow: now).")
-                .examples("--since 10m", "--follow");
+                .examples("--since 10m", "acme/shop --follow");
     }
 
     private static void run(Call call) {
@@ -33,12 +38,28 @@ final class Events {
                 .or(() -> following ? Optional.empty() : Optional.of(DEFAULT_SINCE))
                 .map(text -> Times.past("--since", text))
                 .orElse("");
+        Optional<String> wanted = call.optionalArgument(0);
+        Optional<String> path = wanted.map(DatabaseName::pathOfEither);
+        if (following && path.isPresent() && call.api().find(path.get()).isEmpty()) {
+            call.say("There is no %s yet. Its events are shown when it is created.".formatted(wanted.get()));
+        }
         Output output = call.output();
-        follow(
-                call.api(),
-                Api.query("/v2/events", "since", since),
-                following ? Duration.ZERO : SILENCE,
-                event -> print(output, event));
+        AtomicBoolean printed = new AtomicBoolean();
+        // The server sends all events, because its silence while it skips some would count as their end.
+        follow(call.api(), Api.query("/v2/events", "since", since), following ? Duration.ZERO : SILENCE, event -> {
+            if (wanted.map(name -> isAbout(event, name)).orElse(true)) {
+                printed.set(true);
+                print(output, event);
+            }
+        });
+        if (!printed.get()) {
+            // A mistyped name then gets its error. A deleted database still has its events.
+            path.ifPresent(call.api()::get);
+        }
+    }
+
+    private static boolean isAbout(Json event, String name) {
+        return event.at(name.contains("/") ? "tenant/name" : "tenant").text().equals(name);
     }
 
     /**

@@ -11,6 +11,7 @@ import io.spg99.client.transfer.follow.Following;
 import io.spg99.client.transfer.follow.LiveSource;
 import io.spg99.client.transfer.follow.SourceObjects;
 import io.spg99.client.transfer.follow.TimedOut;
+import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -48,11 +49,8 @@ final class FollowCommands {
                 return;
             }
             Import.Result result = source.begin(new ImportApi(call), progress);
-            progress.say(String.format(
-                    Locale.ROOT,
-                    "Copied %,d rows in %,d tables. Following goes on after this command ends.",
-                    result.rows(),
-                    result.tables()));
+            progress.say("Copied %s in %s. Following goes on after this command ends."
+                    .formatted(Plural.of(result.rows(), "row"), Plural.of(result.tables(), "table")));
         }
         showLag(call, Optional.of(endpoint), progress);
     }
@@ -138,10 +136,10 @@ final class FollowCommands {
                 .text(
                         String.format(
                                 Locale.ROOT,
-                                "%1$s has the source's schema, and the same contents in %2$,d tables. To move, stop the"
+                                "%1$s has the source's schema, and the same contents in %2$s. To move, stop the"
                                         + " application and run 'spg99 db cutover %1$s'.",
                                 call.database(),
-                                tables),
+                                Plural.of(tables, "table")),
                         Json.object().with("status", Target.FOLLOWING).with("equal_tables", tables));
     }
 

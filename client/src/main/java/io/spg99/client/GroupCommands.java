@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.Plural;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
@@ -121,7 +122,7 @@ final class GroupCommands {
         long left = (long) group.number("databases");
         String state = group.text("state");
         String error = group.isNull("last_error") ? "" : "; " + group.text("last_error");
-        return left == 0 ? state : "%s: %d database%s left%s".formatted(state, left, left == 1 ? "" : "s", error);
+        return left == 0 ? state : "%s: %s left%s".formatted(state, Plural.of(left, "database"), error);
     }
 
     private static void remove(Call call) {

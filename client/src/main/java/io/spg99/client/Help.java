@@ -56,13 +56,13 @@ final class Help {
                 .toList();
         return "Usage: spg99 %s\n%s\n\n".formatted(command.synopsis(), command.description())
                 + table(options)
-                + (takesSize(command) ? "\nPROFILE is a size. The defaults are:\n" + table(Size.rows()) : "")
+                + (takesSize(command) ? "\nThe sizes, with their default CPUs and memory:\n" + table(Size.rows()) : "")
                 + examples(command.examples());
     }
 
     private static boolean takesSize(Command command) {
-        return command.argumentNames().contains("PROFILE")
-                || command.options().stream().anyMatch(option -> option.value().equals("PROFILE"));
+        return command.argumentNames().contains(Size.PLACEHOLDER)
+                || command.options().stream().anyMatch(option -> option.value().equals(Size.PLACEHOLDER));
     }
 
     private static String examples(List<String> lines) {

@@ -9,6 +9,7 @@ import io.spg99.client.transfer.ServerSource;
 import io.spg99.client.transfer.Source;
 import io.spg99.client.transfer.file.FileSource;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Plural;
 import io.spg99.settings.SortOrder;
 import java.io.BufferedReader;
 import java.io.Console;
@@ -201,9 +202,9 @@ final class ImportCommand {
         DatabaseName name = call.database();
         progress.say(String.format(
                 Locale.ROOT,
-                "Imported %,d rows in %,d tables in %s.%s 'spg99 dsn %s' prints the connection string.",
-                result.rows(),
-                result.tables(),
+                "Imported %s in %s in %s.%s 'spg99 dsn %s' prints the connection string.",
+                Plural.of(result.rows(), "row"),
+                Plural.of(result.tables(), "table"),
                 Progress.time(time),
                 result.compared()
                         ? " Every table has as many rows as at the source"

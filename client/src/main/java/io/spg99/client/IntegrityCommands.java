@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.Plural;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -78,9 +79,9 @@ final class IntegrityCommands {
         report.items("repaired").forEach(damage -> text.append(describe(damage, true)));
         report.items("damage").forEach(damage -> text.append(describe(damage, false)));
         return text
-                + "Checked %s objects and read %s; damaged objects: %s."
+                + "Checked %s and read %s; damaged objects: %s."
                         .formatted(
-                                report.text("objects"),
+                                Plural.of((long) report.number("objects"), "object"),
                                 Cells.text("read_bytes", report.get("bytes")),
                                 report.text("damaged"));
     }

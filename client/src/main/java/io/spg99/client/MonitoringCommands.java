@@ -21,7 +21,13 @@ final class MonitoringCommands {
     private static final int SHORT = 80;
 
     private static final String[] RUNNING = {
-        "ID=id", "USER=user", "STATE=state", "STARTED=started_at", "WAITS FOR=waits_for", "QUERY=query"
+        "ID=id",
+        "USER=user",
+        "STATE=state",
+        "STARTED=started_at",
+        "WAITS FOR=waits_for",
+        "BLOCKED BY=blockers",
+        "QUERY=query"
     };
 
     private static final String[] STATISTICS = {
@@ -43,9 +49,12 @@ final class MonitoringCommands {
                                 "TENANT/DB",
                                 "Show the statements that took the most time.",
                                 MonitoringCommands::queries)
-                        .option("--running", "Show the running statements instead.")
+                        .option("--since TIME", "Count only from a date, a time, or so long ago (default: all time).")
+                        .option("--until TIME", "The end, in the same forms.")
+                        .option("--platform", "Include the platform's own statements.")
+                        .option("--running", "Show the running statements instead, and which ones block them.")
                         .option("--cancel ID", "Cancel the running statement with this ID.")
-                        .examples("acme/shop", "acme/shop --running"),
+                        .examples("acme/shop --since 1h", "acme/shop --running"),
                 Command.of("logs", "TENANT/DB", "Show the log of a database.", MonitoringCommands::logs)
                         .option("-f, --follow", "Keep printing new lines, until Ctrl-C.")
                         .option("--grep TEXT", "Show only lines that contain this text.")
@@ -134,18 +143,51 @@ final class MonitoringCommands {
     private static void queries(Call call) {
         String path = call.database().path() + "/queries";
         Optional<String> cancel = call.value("--cancel");
+        boolean running = call.has("--running");
+        if ((running || cancel.isPresent())
+                && Stream.of("--since", "--until", "--platform").anyMatch(call::has)) {
+            throw Failure.wrongCall("--since, --until and --platform work with neither --running nor --cancel");
+        }
         if (cancel.isPresent()) {
             call.printOne(call.api().post(path + Api.path(cancel.get(), "cancel"), Json.object()));
             return;
         }
-        Json queries = call.api().get(path);
-        boolean running = call.has("--running");
+        for (String name : List.of("since", "until")) {
+            path = Api.query(
+                    path,
+                    name,
+                    call.value("--" + name)
+                            .map(text -> Times.past("--" + name, text))
+                            .orElse(""));
+        }
+        Json queries = call.api().get(Api.query(path, "platform", call.has("--platform") ? "true" : ""));
         List<Json> rows = running ? queries.items("running") : rows(queries);
         call.printList(
                 call.output().isTable()
-                        ? rows.stream().map(MonitoringCommands::shortened).toList()
+                        ? rows.stream()
+                                .map(row -> shortened(row).with("blockers", blockers(row, rows)))
+                                .toList()
                         : rows,
                 running ? RUNNING : STATISTICS);
+        if (!queries.isNull("since")) {
+            call.say("%s from %s to %s."
+                    .formatted(
+                            rows.isEmpty() ? "No statement was counted" : "These are the figures",
+                            Cells.text("at", queries.get("since")),
+                            Cells.text("at", queries.get("until"))));
+        }
+    }
+
+    /** Names each blocker by the ID that {@code --cancel} takes, if it is one of the rows. */
+    private static Json blockers(Json row, List<Json> rows) {
+        List<String> names = row.items("blocked_by").stream()
+                .map(process -> rows.stream()
+                        .filter(other -> other.get("process").equals(process))
+                        .map(other -> other.text("id"))
+                        .findFirst()
+                        .orElse(process.number() == 0 ? "a prepared transaction" : "process " + process.text()))
+                .toList();
+        return names.isEmpty() ? Json.NULL : Json.of(Cells.some(names));
     }
 
     private static Json shortened(Json row) {

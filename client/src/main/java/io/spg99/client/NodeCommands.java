@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.Plural;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -122,7 +123,7 @@ final class NodeCommands {
             return state(node) + ", and takes no databases when it is back";
         }
         long left = node.isNull("databases") ? 0 : (long) node.number("databases");
-        return left == 0 ? state(node) : "%s: %d database%s left".formatted(state(node), left, left == 1 ? "" : "s");
+        return left == 0 ? state(node) : "%s: %s left".formatted(state(node), Plural.of(left, "database"));
     }
 
     private static void undrain(Call call) {

@@ -2,6 +2,7 @@ package io.spg99.client;
 
 import io.spg99.client.Change.Kind;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Plural;
 import io.spg99.settings.Rule.Trait;
 import java.util.List;
 
@@ -121,8 +122,8 @@ final class Preflight {
     private static void checkUnused(Api api, Change change) {
         Json connections = api.find(change.path()).orElse(Json.NULL).get("active_connections");
         if (connections.number() > 0) {
-            throw Failure.failed("the database has %s active connections: close them, or use 'spg99 db delete --force'"
-                            .formatted(connections.text()))
+            throw Failure.failed("the database has %s: close them, or use 'spg99 db delete --force'"
+                            .formatted(Plural.of((long) connections.number(), "active connection")))
                     .about(change.title());
         }
     }

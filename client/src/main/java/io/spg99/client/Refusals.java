@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -14,11 +15,26 @@ import java.util.regex.Pattern;
  */
 final class Refusals {
 
-    private static final Pattern FIELD = Pattern.compile("(?:query parameter|field) \"(?:from\\.)?(\\w+)\"|\"(to)\"");
+    private static final Pattern FIELD =
+            Pattern.compile("(?:query parameter|field) \"(?:from\\.)?(\\w+)\"|\"(to|until)\"");
     private static final Pattern SETTING =
             Pattern.compile("(?<=^| )(?:min_profile|max_profile|idle_timeout|pool_mode|size(?= too))\\b");
     private static final Pattern FLAG = Pattern.compile("\\b(cascade|force)=true");
     private static final Pattern ROUTE_ADVICE = Pattern.compile("[:;] (?:GET|POST|PUT|PATCH|DELETE) .*");
+
+    private static final Pattern ROUTE = Pattern.compile("GET ([^\\s,;]+)");
+
+    /** The commands that show what a route shows. */
+    private static final Map<String, String> COMMANDS = Map.of(
+            "/v2/health", "status",
+            "/v2/dbs?deleted=true", "db list --deleted",
+            "…/dbs", "db list TENANT",
+            "…/restore-points", "point list TENANT/DB",
+            "/v2/tenants", "tenant list",
+            "/v2/keys", "key list",
+            "/v2/nodes", "nodes",
+            "/v2/rotation", "rotate status",
+            "/v2/timelines/unknown", "timelines list");
 
     /** The options that fill a field of another name. */
     private static final Map<String, List<String>> OPTIONS = Map.of(
@@ -55,9 +71,12 @@ final class Refusals {
 
     /** Returns the message of a request that was refused, in the terms of {@code command}. */
     static String reworded(Command command, String message) {
-        String text = message.replace("GET /v2/health says", "'spg99 status' says")
-                .replace("GET /v2/dbs?deleted=true lists", "'spg99 db list --deleted' lists")
-                .replace("GET /v2/tenants lists", "'spg99 tenant list' lists")
+        String text = ROUTE.matcher(message)
+                .replaceAll(route -> Matcher.quoteReplacement(Optional.ofNullable(COMMANDS.get(route.group(1)))
+                        .map(name -> "'spg99 " + name + "'")
+                        .orElse(route.group())))
+                .replaceFirst("POST /v2/tenants/([\\w$-]+)/credentials/rotate", "'spg99 tenant rotate $1'")
+                .replace(" that \"from\" names", "")
                 .replaceFirst("GET /v2/tenants/([\\w$-]+)/dbs/([\\w$-]+) ", "'spg99 db show $1/$2' ")
                 .replaceFirst("must be an array (?:of words|with values)", "takes values")
                 .replace("one of " + Arrays.toString(Size.values()), Size.choices())

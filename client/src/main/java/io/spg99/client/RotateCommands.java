@@ -109,7 +109,7 @@ final class RotateCommands {
     private static String trustedCas(Call call) {
         Api.Answer answer = call.api().send("GET", "/v2/ca.crt", "");
         if (!answer.good()) {
-            throw Failure.failed("GET /v2/ca.crt was answered with status %d: try again".formatted(answer.status()));
+            throw Failure.failed(call.serverUrl() + " did not send its CA certificate: try again");
         }
         return answer.text();
     }

@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,6 +10,9 @@ import java.util.regex.Pattern;
 
 /** The commands that concern the whole server, such as {@code status} and {@code usage}. */
 final class ServerCommands {
+
+    /** No database can have this name. */
+    private static final String TOTAL = "(total)";
 
     private ServerCommands() {}
 
@@ -31,12 +35,17 @@ final class ServerCommands {
                                                 call.serverUrl() + "/",
                                                 Json.object().with("console_url", call.serverUrl() + "/")))
                         .examples(""),
-                Command.of("usage", "", "Show the usage by tenant and database.", ServerCommands::usage)
+                Command.of(
+                                "usage",
+                                "[TENANT]",
+                                "Show the usage by database, with a total for each tenant.",
+                                ServerCommands::usage)
+                        .option("--tenant TENANT", "Only the usage of this tenant, like the argument.")
                         .option(
                                 "--from TIME",
                                 "The start: a date, a time, or how long ago (default: the first of this month).")
                         .option("--to TIME", "The end (default: now). A date means the start of that day.")
-                        .examples("", "--from 2026-11-01 --to 2026-12-01"),
+                        .examples("", "acme --from 2026-11-01 --to 2026-12-01"),
                 Command.of("api", "METHOD PATH", "Send any request to the HTTP API.", ServerCommands::api)
                         .option("-d, --data JSON", "The request body; '-' reads it from standard input.")
                         .examples("GET /v2/tenants", "POST /v2/tenants -d '{\"name\": \"acme\"}'"));
@@ -75,8 +84,7 @@ final class ServerCommands {
         call.say(call.serverUrl()
                 + (problems == 0
                         ? " is ready."
-                        : " is degraded: it works, but has %d problem%s."
-                                .formatted(problems, problems == 1 ? "" : "s")));
+                        : " is degraded: it works, but has %s.".formatted(Plural.of(problems, "problem"))));
     }
 
     /** The texts are too long for the columns of a table. */
@@ -110,21 +118,35 @@ final class ServerCommands {
         String from =
                 call.value("--from").map(text -> Times.past("--from", text)).orElse("");
         String to = call.value("--to").map(text -> Times.past("--to", text)).orElse("");
-        Json usage = call.api().get(Api.query("/v2/account/usage", "from", from, "to", to, "limit", "500"));
+        Optional<String> tenant = call.argumentOrTenant();
+        if (tenant.filter(String::isBlank).isPresent()) {
+            throw Failure.wrongCall("the tenant's name is empty: leave it out for the usage of all tenants");
+        }
+        Json usage = call.api()
+                .get(Api.query(
+                        "/v2/account/usage", "from", from, "to", to, "tenant", tenant.orElse(""), "limit", "500"));
         if (!call.output().isTable()) {
             call.printOne(usage);
             return;
         }
         List<Json> rows = new ArrayList<>(usage.items("databases"));
-        rows.add(usage.with("tenant", "all").with("name", ""));
+        int listed = rows.size();
+        if (usage.items("tenants").size() > 1) {
+            usage.items("tenants").forEach(one -> rows.add(one.with("name", TOTAL)));
+        }
+        rows.add(usage.with("tenant", tenant.orElse("all")).with("name", TOTAL));
         call.printList(
                 rows.stream().map(ServerCommands::rounded).toList(),
                 "TENANT=tenant",
                 "NAME=name",
                 "CU HOURS=cu_hours",
-                "SIZE=storage_bytes",
+                "STORAGE=storage_bytes",
                 "EGRESS=egress_bytes",
                 "DELETED=deleted_at");
+        if (usage.number("total") > listed) {
+            call.say("These are the %d largest of %s databases. The totals include all."
+                    .formatted(listed, usage.text("total")));
+        }
     }
 
     private static Json rounded(Json row) {

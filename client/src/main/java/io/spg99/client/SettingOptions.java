@@ -1,5 +1,6 @@
 package io.spg99.client;
 
+import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.ValueType;
 import java.util.List;
@@ -23,12 +24,20 @@ final class SettingOptions {
     static Command addTo(Command command) {
         Command result = command;
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            String value = setting.type().placeholder();
+            String value = placeholder(setting.type());
             // Help and completion offer the words of such an option.
             String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
             result = result.option(name(setting) + " " + value + reset, setting.description());
         }
         return result;
+    }
+
+    /** The API calls a size a profile, and a number of bytes a size. */
+    private static String placeholder(ValueType type) {
+        if (type.equals(ValueType.Choice.PROFILE)) {
+            return Size.PLACEHOLDER;
+        }
+        return type.equals(ByteLimit.SIZE) ? "BYTES" : type.placeholder();
     }
 
     /** Returns the settings that the call names, as the API takes them. */

@@ -13,6 +13,9 @@ enum Size {
     L4("4 CPUs, 4 GiB"),
     L5("8 CPUs, 8 GiB");
 
+    /** Stands for a size in a help page. */
+    static final String PLACEHOLDER = "SIZE";
+
     private final String resources;
 
     Size(String resources) {

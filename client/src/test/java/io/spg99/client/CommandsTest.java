@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.client.FakePlatform.Outcome;
+import io.spg99.settings.Plural;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +77,10 @@ class CommandsTest {
         Outcome none = platform.run("db", "list", "--state", "ready");
         assertEquals("", none.out());
         assertTrue(none.err().contains("No database"), none.toString());
-        assertTrue(platform.run("db", "list", "--state", "up").err().contains("The states are creating, stopped"));
+        assertRefused(
+                Failure.WRONG_CALL, "must be one of asleep, awake, creating, stopped", "db", "list", "--state", "up");
+        assertEquals(platform.run("db", "list"), platform.run("db", "list", "--state", "Asleep"));
+        assertEquals(none, platform.run("db", "list", "--state", "awake"));
         assertEquals(
                 "[]",
                 platform.run("db", "list", "--state", "ready", "-o", "json")
@@ -202,6 +206,12 @@ class CommandsTest {
             db start a/b | /v2/tenants/a/dbs/b/start | 409 | not yet: GET /v2/tenants/a/dbs/b shows the state | \
                 not yet: 'spg99 db show a/b' shows the state
             tenant list | /v2/tenants | 503 | it starts: GET /v2/health says why | it starts: 'spg99 status' says why
+            point list a/b | /v2/tenants/a/dbs/b/restore-points | 409 | none: GET …/restore-points lists its points | \
+                    none: 'spg99 point list TENANT/DB' lists its points
+            db show a/b | /v2/tenants/a/dbs/b | 409 | rotate that with POST /v2/tenants/a/credentials/rotate | \
+                    rotate that with 'spg99 tenant rotate a'
+            queries a/b | /v2/tenants/a/dbs/b/queries | 400 | query parameter "since" must be before "until" | \
+                    --since must be before --until
             tenant list | /v2/tenants | 409 | it is busy: POST /v2/later helps | it is busy
             """)
     void anErrorOfTheApiIsToldInTheTermsOfTheCommand(String call, String path, int status, String said, String told) {
@@ -241,6 +251,92 @@ class CommandsTest {
         assertEquals(0, platform.run("usage", "--from", typed).exitCode());
         assertEquals(List.of("/v2/account/usage?from=" + sent + "&limit=500"), platform.reads);
         assertEquals(sent, Times.future("--expires", typed));
+    }
+
+    @Test
+    void aDurationWithACapitalMSaysHowItIsRead() {
+        for (String typed : List.of("3M", "3M ago")) {
+            Outcome usage = platform.run("usage", "--from", typed);
+            assertEquals(0, usage.exitCode());
+            assertTrue(usage.err().startsWith("--from is read as minutes. 3M can mean months"), usage::toString);
+        }
+        assertTrue(platform.run("db", "set", "acme/shop", "--idle-timeout", "5M")
+                .err()
+                .contains("read as minutes"));
+        assertEquals("", platform.run("usage", "--from", "3m").err());
+        assertRefused(Failure.WRONG_CALL, "can mean months", "db", "set", "acme/shop", "--history-retention", "1M");
+    }
+
+    @Test
+    void usageHasATotalForEachTenantAndCanBeLimitedToOne() {
+        platform.answers.put("/v2/account/usage", new Api.Answer(200, """
+                {"cu_hours": 6, "total": 3, "databases": [{"tenant": "acme", "name": "shop", "cu_hours": 3}],
+                 "tenants": [{"tenant": "acme", "cu_hours": 4}, {"tenant": "demo", "cu_hours": 2}]}"""));
+        Outcome all = platform.run("usage");
+        assertEquals(
+                List.of("acme shop 3.00", "acme (total) 4.00", "demo (total) 2.00", "all (total) 6.00"),
+                all.out()
+                        .lines()
+                        .skip(1)
+                        .map(line -> line.replaceAll(" +-", "").replaceAll(" +", " "))
+                        .toList());
+        assertTrue(all.err().contains("of 3 databases"), all::toString);
+
+        platform.reads.clear();
+        assertEquals(platform.run("usage", "acme"), platform.run("usage", "--tenant", "acme"));
+        assertEquals(Set.of("/v2/account/usage?tenant=acme&limit=500"), Set.copyOf(platform.reads));
+        assertRefused(Failure.WRONG_CALL, "name is empty", "usage", "--tenant", "");
+    }
+
+    @Test
+    void eventsCanBeLimitedToADatabaseOrATenant() {
+        platform.answers.put("/v2/events", new Api.Answer(200, """
+                data: {"tenant": "acme", "name": "shop", "from": "a", "to": "b"}
+                data: {"tenant": "acme", "name": "gone", "from": "c", "to": "d"}
+                data: {"tenant": "demo", "name": "shop", "from": "e", "to": "f"}
+                """));
+        assertEquals(new Outcome(0, "-  acme/gone  c -> d\n", ""), platform.run("events", "acme/gone"));
+        assertEquals(new Outcome(0, "-  demo/shop  e -> f\n", ""), platform.run("events", "demo"));
+        assertRefused(Failure.FAILED, "there is no such thing", "events", "acme/shp");
+    }
+
+    @Test
+    void queriesNameTheirPeriodAndWhatBlocksThem() {
+        platform.answers.put("/v2/tenants/acme/dbs/shop/queries", new Api.Answer(200, """
+                {"since": "2026-03-01T09:00:00Z", "until": "2026-03-02T00:00:00Z", "items": [{"calls": 1}],
+                 "running": [{"id": "7.1", "process": 7}, {"id": "8.2", "process": 8, "blocked_by": [0, 7, 9]}]}"""));
+        assertEquals(
+                "These are the figures from 2026-03-01T09:00:00Z to 2026-03-02T00:00:00Z.\n",
+                platform.run("queries", "acme/shop", "--since", "2026-03-01 09:30", "--until=2026-03-02", "--platform")
+                        .err());
+        assertEquals(
+                List.of(
+                        "/v2/tenants/acme/dbs/shop/queries?since=2026-03-01T09:30:00Z&until=2026-03-02T00:00:00Z&platform=true"),
+                platform.reads);
+        String running = platform.run("queries", "acme/shop", "--running").out();
+        assertTrue(running.matches("(?s).*\n8.2 .* a prepared transaction, 7.1, process 9 .*"), running);
+        assertRefused(Failure.WRONG_CALL, "neither --running", "queries", "acme/shop", "--running", "--since", "1h");
+    }
+
+    @Test
+    void anAuditFilterThatNamesNothingIsAnErrorAndNotAnEmptyList() {
+        platform.answers.put("/v2/audit", new Api.Answer(200, "{\"items\": []}"));
+        platform.answers.put("/v2/keys", new Api.Answer(200, "{\"items\": [{\"name\": \"ci\"}], \"total\": 1}"));
+        platform.answers.put("/v2/openapi.json", new Api.Answer(200, """
+                {"paths": {"/v2/tenants/{t}": {"delete": {"operationId": "deleteTenant"}}}}"""));
+        assertEquals(
+                new Outcome(0, "", "The audit log has no such entry.\n"),
+                platform.run("audit", "acme/shop", "--key", "ci", "--action", "deleteTenant"));
+        assertRefused(Failure.WRONG_CALL, "did you mean deleteTenant?", "audit", "--action", "deletetenant");
+        assertRefused(Failure.FAILED, "there is no API key 'cd'", "audit", "--key", "cd");
+        assertRefused(Failure.FAILED, "there is no such thing", "audit", "--tenant", "acne");
+    }
+
+    @Test
+    void aCountHasTheRightFormOfItsNoun() {
+        assertEquals(
+                List.of("0 rows", "1 row", "1,001 rows"),
+                Stream.of(0, 1, 1001).map(count -> Plural.of(count, "row")).toList());
     }
 
     @Test

@@ -50,6 +50,11 @@ class DestructiveCommandsTest {
 
         assertEquals(List.of("DELETE /v2/tenants/acme/dbs/id-shop"), platform.changes);
         assertTrue(deleted.err().contains("brings it back until " + UNTIL), deleted::toString);
+        assertEquals("Deleting acme/shop.\n", deleted.out());
+
+        platform.add("acme", "shop");
+        Outcome forScript = platform.run("db", "delete", "acme/shop", "--yes", "-o", "json");
+        assertEquals(platform.database("acme", "shop"), Json.parse(forScript.out()));
     }
 
     @Test

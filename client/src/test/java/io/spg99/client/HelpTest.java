@@ -94,6 +94,7 @@ class HelpTest {
     void theSizesAreExplainedWhereOneIsChosen(String call) {
         String output = run(call).toString();
         assertTrue(output.contains("0.5 CPU, 512 MiB") && output.contains("8 CPUs, 8 GiB"), output);
+        assertFalse(output.contains("PROFILE"), output);
     }
 
     @Test

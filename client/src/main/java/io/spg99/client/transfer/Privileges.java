@@ -1,5 +1,6 @@
 package io.spg99.client.transfer;
 
+import io.spg99.settings.Plural;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -59,8 +60,8 @@ public final class Privileges {
 
     public void report(Progress progress) {
         if (skipped > 0) {
-            progress.say("GRANT and REVOKE have no effect on an extension's objects (%d statements). The first: %s"
-                    .formatted(skipped, firstReason));
+            progress.say("GRANT and REVOKE have no effect on an extension's objects (%s). The first: %s"
+                    .formatted(Plural.of(skipped, "statement"), firstReason));
         }
     }
 

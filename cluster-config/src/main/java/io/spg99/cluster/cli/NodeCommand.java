@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
                     + " all settings come from the file; see docs/operations/cluster.md.",
             "With --roles, run a part of a 'spg99 dev' platform on this machine instead: a Safekeeper for"
                     + " 'spg99 dev --safekeepers external', or a node that takes over writers from 'spg99 dev"
-                    + " --cluster-port N' when their profile changes."
+                    + " --cluster-port N' when their size changes."
         },
         footer = "spg99 node --config node.conf",
         mixinStandardHelpOptions = true,

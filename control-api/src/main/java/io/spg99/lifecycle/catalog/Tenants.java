@@ -8,6 +8,7 @@ import static io.spg99.lifecycle.catalog.Queries.updateUnique;
 
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.lifecycle.model.Protection;
+import io.spg99.settings.Plural;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -143,8 +144,8 @@ public final class Tenants {
             lock(connection, tenantId);
             List<String> databases = databases(connection, tenantId);
             if (!databases.isEmpty() && !cascade) {
-                throw new CatalogConflict(
-                        "the tenant has " + databases.size() + " databases: delete them first, or use cascade=true");
+                throw new CatalogConflict("the tenant has " + Plural.of(databases.size(), "database")
+                        + ": delete them first, or use cascade=true");
             }
             requireNoneProtected(connection, tenantId);
             update(connection, "UPDATE catalog.tenant SET deleting = true WHERE id = ?", tenantId);

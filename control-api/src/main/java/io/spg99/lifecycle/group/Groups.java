@@ -2,6 +2,7 @@ package io.spg99.lifecycle.group;
 
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.GroupRows;
+import io.spg99.settings.Plural;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.HashMap;
 import java.util.List;
@@ -111,7 +112,8 @@ public final class Groups {
             throw new CatalogConflict(name + " has the system database, so it cannot be removed");
         }
         if (group.databases() > 0) {
-            throw new CatalogConflict("%s has %d databases: drain it first".formatted(name, group.databases()));
+            throw new CatalogConflict(
+                    "%s has %s: drain it first".formatted(name, Plural.of(group.databases(), "database")));
         }
         if (group.reachable() > 0) {
             throw new CatalogConflict(

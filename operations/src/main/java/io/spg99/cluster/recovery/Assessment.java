@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.settings.Plural;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -68,7 +69,7 @@ record Assessment(TimelineOwner owner, Verdict verdict, Optional<Reach> reach, S
     }
 
     private static String others(List<?> objects) {
-        return objects.size() > 1 ? " (and %d more objects)".formatted(objects.size() - 1) : "";
+        return objects.size() > 1 ? " (and %s)".formatted(Plural.of(objects.size() - 1, "more object")) : "";
     }
 
     /** Returns true if the check has found nothing wrong. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.recovery;
 
+import io.spg99.settings.Plural;
 import io.spg99.storage.backup.CopyPass;
 import java.time.Duration;
 import java.util.Locale;
@@ -33,7 +34,7 @@ final class CopyProgress implements CopyPass.Progress {
         saidAt = System.nanoTime();
         say.accept(
                 number == 1
-                        ? "The catalog is copied. Copying %d more timelines …".formatted(count)
+                        ? "The catalog is copied. Copying %s …".formatted(Plural.of(count, "more timeline"))
                         : "Something is missing. Copying again, because the platform may have changed it …");
     }
 
@@ -68,7 +69,7 @@ final class CopyProgress implements CopyPass.Progress {
         if (System.nanoTime() - saidAt >= INTERVAL.toNanos()) {
             saidAt = System.nanoTime();
             say.accept("  " + copied() + " copied, " + reread() + " read again"
-                    + (timelines == 0 ? "" : ", %d of %d timelines".formatted(timelinesDone, timelines)));
+                    + (timelines == 0 ? "" : ", %d of %s".formatted(timelinesDone, Plural.of(timelines, "timeline"))));
         }
     }
 
@@ -81,6 +82,6 @@ final class CopyProgress implements CopyPass.Progress {
     }
 
     private static String amount(long objects, long bytes) {
-        return String.format(Locale.ROOT, "%d objects (%.1f MiB)", objects, bytes / (double) (1 << 20));
+        return String.format(Locale.ROOT, "%s (%.1f MiB)", Plural.of(objects, "object"), bytes / (double) (1 << 20));
     }
 }

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.integrity.Verifier;
+import io.spg99.settings.Plural;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.Damage;
@@ -96,7 +97,7 @@ final class DatabaseCheck {
             return check.get(limit.toSeconds(), TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             return Assessment.of(
-                    entry.owner(), Verdict.LOST, "its check took over %d minutes".formatted(limit.toMinutes()));
+                    entry.owner(), Verdict.LOST, "its check took over " + Plural.of(limit.toMinutes(), "minute"));
         } catch (ExecutionException e) {
             LOG.warn(
                     "the check of a database failed: database={}", entry.owner().databaseId(), e);

@@ -7,6 +7,7 @@ import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.Table;
 import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.TransferFailure;
+import io.spg99.settings.Plural;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -90,11 +91,11 @@ final class Cutover {
         target.finish();
         progress.say(String.format(
                 Locale.ROOT,
-                "%s has all changes of %,d followed tables, and the values of %,d sequences. Nothing that is written to"
+                "%s has all changes of %s, and the values of %s. Nothing that is written to"
                         + " %s from now on arrives.",
                 target.name(),
-                tables.stream().map(Table::root).distinct().count(),
-                state.sequences().calls().size(),
+                Plural.of(tables.stream().map(Table::root).distinct().count(), "followed table"),
+                Plural.of(state.sequences().calls().size(), "sequence"),
                 link.endpoint()));
     }
 

@@ -27,6 +27,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.settings.Plural;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -88,8 +89,8 @@ public record Deletions(
         }
         int connections = inspected.activity().get().connections() + demand.readSessions();
         return connections > 0
-                ? Optional.of(new DatabaseReply.Conflict("the database has " + connections
-                        + " active connections: close them, or delete with force=true"))
+                ? Optional.of(new DatabaseReply.Conflict("the database has "
+                        + Plural.of(connections, "active connection") + ": close them, or delete with force=true"))
                 : Optional.empty();
     }
 

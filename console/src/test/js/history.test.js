@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { familyOf, shortened } from './family.js';
 import { isPreview, nested, previewName } from './lineage.js';
-import { clusters, rangeAround, ticks, withOlderCommits } from './marks.js';
+import { clusters, commitsAfter, rangeAround, ticks, withOlderCommits } from './marks.js';
 import { DAY, HOUR, localText, lsnDistance, NOW, parseExpiry, parseMoment, utcText } from './moments.js';
 
 process.env.TZ = 'Europe/Berlin';
@@ -152,4 +152,13 @@ test('a preview is a branch with a generated name and a short life', () => {
   for (const change of [{ expires_at: null }, { expires_at: '2026-12-27T14:00:00Z' }, { name: 'preview' }, { parent: null }]) {
     assert.ok(!isPreview({ ...preview, ...change }));
   }
+});
+
+test('a restore undoes the commits after its moment, except those that are undone already', () => {
+  const commit = (lsn, time, undone = false) => ({ before_lsn: lsn, at: new Date(time).toISOString(), undone });
+  const commits = [commit('1/10', 4000), commit('0/F0', 3000, true), commit('0/A0', 2000), commit('0/90', 1000)];
+  const undone = (moment) => commitsAfter(commits, moment).map((one) => one.before_lsn);
+  assert.deepEqual(undone({ at: '0/A0', time: 2000 }), ['1/10', '0/A0']);
+  assert.deepEqual(undone({ at: 'release', time: 2000 }), ['1/10']);
+  assert.deepEqual(undone(NOW), []);
 });

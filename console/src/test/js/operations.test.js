@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mergeRecords, newest, reasonWords, rowsOf } from './activity-rows.js';
+import { hasRoutineReason, mergeRecords, newest, reasonWords, rowsOf } from './activity-rows.js';
 import { awaitEnd } from './outcome.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
@@ -40,10 +40,10 @@ test('a fresh record replaces the known one', () => {
   assert.deepEqual(mergeRecords([record('a', 1, 'running')], fresh), fresh);
 });
 
-test('only a handoff to another profile is said to change the profile', () => {
+test('only a handoff to another size is said to change the profile', () => {
   const text = (reason, to = 'PREPARING') => t(reasonWords({ from: 'STEADY', to, reason }).find(hasText));
-  assert.equal(text('L1 to L2: requested'), 'Another profile was chosen.');
-  assert.equal(text('L2 to L1: autoscaler: idle'), 'The autoscaler chose another profile.');
+  assert.equal(text('L1 to L2: requested'), 'Another size was chosen.');
+  assert.equal(text('L2 to L1: autoscaler: idle'), 'The autoscaler chose another size.');
   for (const reason of ['the database moves to another node', 'logical_replication has changed', 'L2 to L2: autoscaler']) {
     assert.doesNotMatch(text(reason) + text(reason, 'COOLDOWN'), /profile/);
   }
@@ -72,4 +72,12 @@ test('the wait ends without a record, and at a refusal', async () => {
   assert.equal(await awaitEnd({}), undefined);
   assert.equal(await awaitEnd({ operation_id: 'a' }), undefined);
   await assert.rejects(awaitEnd({ operation_id: 'a' }), { status: 403 });
+});
+
+test('a reason is shown only if it adds something', () => {
+  const reasons = ['created', 'timeline created', 'a stop was requested', 'the writer has stopped', 'writer lost: the disk is full'];
+  assert.deepEqual(
+    reasons.filter((reason) => !hasRoutineReason({ reason })),
+    ['writer lost: the disk is full'],
+  );
 });

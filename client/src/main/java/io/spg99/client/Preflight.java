@@ -122,8 +122,10 @@ final class Preflight {
     private static void checkUnused(Api api, Change change) {
         Json connections = api.find(change.path()).orElse(Json.NULL).get("active_connections");
         if (connections.number() > 0) {
-            throw Failure.failed("the database has %s: close them, or use 'spg99 db delete --force'"
-                            .formatted(Plural.of((long) connections.number(), "active connection")))
+            throw Failure.failed("the database has %s: close %s, or use 'spg99 db delete --force'"
+                            .formatted(
+                                    Plural.of((long) connections.number(), "active connection"),
+                                    connections.number() == 1 ? "it" : "them"))
                     .about(change.title());
         }
     }

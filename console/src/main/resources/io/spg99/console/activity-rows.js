@@ -13,6 +13,9 @@ const CAUSES = {
   expiry: /\bexpired\b/i,
 };
 
+/** The server's reasons that say no more than the Console's own text for the change. */
+const ROUTINE = /^((timeline )?created|timeline restored|a client is waiting|(a \w+ was|deletion) requested|the writer (is configured.*|has stopped))$/;
+
 /**
  * Returns the rows, newest first. A record replaces all events of its operation.
  *
@@ -57,6 +60,11 @@ export function mergeRecords(known, fresh) {
 /** @param {Happening} event */
 export function causesOf({ reason = '' }) {
   return Object.keys(CAUSES).filter((cause) => CAUSES[cause].test(reason));
+}
+
+/** @param {Happening} event */
+export function hasRoutineReason({ reason = '' }) {
+  return reason === '' || ROUTINE.test(reason);
 }
 
 /** Returns the names of the texts that could explain a change, the most exact first. @param {Happening} event */

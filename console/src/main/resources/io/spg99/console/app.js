@@ -41,6 +41,8 @@ let session = 'unknown';
 let loginProblem = '';
 /** Why it is not known whether there is a session. @type {unknown} */
 let sessionProblem;
+/** Each link is scrolled to only once for a page, so that the user can scroll away. */
+const revealed = new Set();
 
 /** @returns {[string, URLSearchParams]} what stands behind the # */
 function address() {
@@ -82,11 +84,18 @@ function openPage() {
   page = pageFor();
   page.open();
   window.scrollTo(0, 0);
+  revealed.clear();
   update();
-  // Once it is drawn: on a narrow screen menus are longer than their place.
-  requestAnimationFrame(() =>
-    document.querySelectorAll('a[aria-current]').forEach((link) => link.scrollIntoView({ block: 'nearest', inline: 'nearest' })),
-  );
+}
+
+/** A narrow screen shows only a part of a menu. The tabs of a database are drawn later than its page is opened. */
+function revealCurrentLinks() {
+  for (const link of document.querySelectorAll('a[aria-current]')) {
+    if (!revealed.has(link)) {
+      revealed.add(link);
+      link.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    }
+  }
 }
 
 /** Where the session stands: asked once, and after each login. */
@@ -226,6 +235,7 @@ function draw() {
     requestAnimationFrame(() => {
       drawn = true;
       render(view(), document.body);
+      revealCurrentLinks();
     });
   }
 }

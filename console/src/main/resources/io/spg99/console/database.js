@@ -43,8 +43,8 @@ const PARTS = {
   extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
   replication: (host) => new LaterPage(async () => new (await import('./replication.js')).ReplicationPage(host)),
   metrics: ({ tenant, name }) => new LaterPage(async () => new (await import('./metrics.js')).MetricsPart(tenant, name)),
-  queries: ({ tenant, name }) => new LaterPage(async () => new (await import('./queries.js')).QueriesPage(tenant, name)),
-  logs: ({ tenant, name }) => new LaterPage(async () => new (await import('./logs.js')).LogsPage(tenant, name)),
+  queries: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./queries.js'))).QueriesPage(tenant, name)),
+  logs: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./logs.js'))).LogsPage(tenant, name)),
 };
 
 /** These tabs read the database's contents once, so they are opened again after a restore or an import. */

@@ -161,8 +161,10 @@ export class DatabasesPage {
   view() {
     return html`<header class="title">
         <h1>${t('databases')}</h1>
-        <a href="#/deleted">${t('recently_deleted')}</a>
-        ${may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing}
+        <div class="actions">
+          <a href="#/deleted">${t('recently_deleted')}</a>
+          ${may('can_create_db') ? html`<button class="primary" @click=${create}>${t('create_database')}</button>` : nothing}
+        </div>
       </header>
       ${this.problem && !this.found ? failedView(this.problem, () => this.load()) : this.found ? this.listView(this.found) : loadingView()}`;
   }

@@ -2,6 +2,7 @@
 
 import { get, pathOf, remove } from './api.js';
 import { moment } from './format.js';
+import { spanText } from './history-texts.js';
 import { askByName, say } from './ui.js';
 import { t } from './words.js';
 import './words-deleting.js';
@@ -9,6 +10,20 @@ import './words-deleting.js';
 /** Says until when a deleted database is kept. @param {{name: string, purge_at: string | null}} deleted */
 export function keptText({ name, purge_at: until }) {
   return until ? t('deleting_kept', { name, until: moment(until) }) : t('deleting_final', { name });
+}
+
+/**
+ * Says how long a deletion would keep a database.
+ *
+ * @param {{tenant: string, name: string}} database
+ * @param {'delete' | 'delete_all'} word begins the names of the texts
+ */
+export async function keepingText(database, word) {
+  const { kept_seconds: seconds } = await get(`${pathOf(database)}/losses?operation=delete`).catch(() => ({}));
+  if (typeof seconds !== 'number') {
+    return t('delete_keeping_unknown');
+  }
+  return seconds > 0 ? t(`${word}_kept`, { length: spanText(seconds * 1000) }) : t('delete_is_final');
 }
 
 /**
@@ -22,12 +37,16 @@ export async function askToDelete(database, then) {
   }
   const connections = database.active_connections;
   const query = new URLSearchParams({ parent: database.name, limit: '1' });
-  const branches = await get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 }));
+  const [branches, keeping] = await Promise.all([
+    get(`/v2/tenants/${encodeURIComponent(database.tenant)}/dbs?${query}`).catch(() => ({ total: 0 })),
+    database.import ? t('delete_import_hint') : keepingText(database, 'delete'),
+  ]);
   const hints = [
-    t(database.import ? 'delete_import_hint' : 'delete_database_hint', database),
+    keeping,
     database.import?.status === 'following' && (await import('./moving-in.js')).deleteWarning(database),
     connections > 0 && t('delete_connected', { count: connections }),
     branches.total > 0 && t('delete_keeps_branches', { count: branches.total }),
+    t('delete_confirm', database),
   ];
   askByName({
     title: t('delete_database', database),

@@ -1,7 +1,7 @@
 // Shows the rows of a list of activity.
 
 import { html, nothing } from 'lit-html';
-import { causesOf, reasonWords } from './activity-rows.js';
+import { causesOf, hasRoutineReason, reasonWords } from './activity-rows.js';
 import { ago, moment } from './format.js';
 import { PROFILES, profileText } from './profiles.js';
 import { recordedStateView } from './ui.js';
@@ -73,7 +73,8 @@ function settingView({ setting, from, to }) {
 /** The server's reason is English, so the kind of the change says in the user's language what happened. @param {Happening} event */
 function reasonView(event) {
   const word = reasonWords(event).find(hasText);
-  return html`<span class="change">${word ? t(word) : nothing} <small lang="en">${event.reason}</small></span>`;
+  return html`<span class="change">${word ? t(word) : nothing}</span>
+    ${word && hasRoutineReason(event) ? nothing : html`<small class="change">${t('reason')}: <span lang="en">${event.reason}</span></small>`}`;
 }
 
 /** @param {Happening} event @param {boolean} named */

@@ -326,7 +326,7 @@ function bucketView({ wal_lsn, archived_lsn, archive_lag_seconds }) {
 function figuresView(database, { earliest }) {
   const { live_bytes: live, history_bytes: past, history_retention: retention, last_error } = database;
   return html`<section class="card">
-    <dl class="figures kept">
+    <dl class="figures retained">
       <div><dt>${t('history_since')}</dt><dd>${ago(earliest)} <small>${moment(earliest)}</small></dd></div>
       <div>
         <dt>${t('history_retention')}</dt>

@@ -2,7 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { count, moment as localMoment } from './format.js';
-import { isLsn, localText, momentAt, NOW, utcText } from './moments.js';
+import { DAY, HOUR, isLsn, localText, momentAt, NOW, utcText } from './moments.js';
 import { hasText, language, t } from './words.js';
 import './words-history.js';
 
@@ -47,6 +47,15 @@ export function retentionText(retention) {
     Number(amount).toLocaleString(language, { style: 'unit', unit: units[unit], unitDisplay: 'long' }),
   );
   return parts.join(' ') || t('off');
+}
+
+/** @param {number} span in milliseconds @returns {string} like "2 days 3 hours" */
+export function spanText(span) {
+  const parts = { d: span / DAY, h: (span % DAY) / HOUR, m: (span % HOUR) / 60_000, s: (span % 60_000) / 1000 };
+  const largest = Object.entries(parts)
+    .filter(([, amount]) => amount >= 1)
+    .slice(0, 2);
+  return retentionText(largest.map(([unit, amount]) => Math.floor(amount) + unit).join(''));
 }
 
 /** @param {import('./types.js').Change} change @returns {string} like "deleted 5,000 rows from public.sale" */

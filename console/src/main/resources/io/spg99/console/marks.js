@@ -1,6 +1,6 @@
 // The arithmetic of the time line: its marks, its ticks and its zoom.
 
-import { DAY, HOUR, localOffset, lsnDistance } from './moments.js';
+import { DAY, HOUR, isLsn, localOffset, lsnDistance } from './moments.js';
 
 /** @typedef {import('./types.js').Commit} Commit */
 /** @typedef {import('./types.js').History} History */
@@ -23,6 +23,16 @@ const TICK_STEPS = [
   ...[1, 2, 3, 6, 12].map((hours) => hours * HOUR),
   ...[1, 2, 7, 14].map((days) => days * DAY),
 ];
+
+/**
+ * Returns the commits that a restore to this moment would undo.
+ *
+ * @param {Commit[]} commits
+ * @param {import('./moments.js').Moment} moment
+ */
+export function commitsAfter(commits, { at, time = Number.POSITIVE_INFINITY }) {
+  return commits.filter((commit) => !commit.undone && (isLsn(at) ? lsnDistance(at, commit.before_lsn) >= 0 : Date.parse(commit.at) > time));
+}
 
 /** @param {Range} range @param {number} time @returns {number} from 0 to 1 inside the range */
 export function share({ from, to }, time) {

@@ -12,17 +12,28 @@ import './words-monitoring.js';
 
 /** @typedef {import('./types.js').Queries} Queries */
 /** @typedef {import('./types.js').RunningQuery} RunningQuery */
-/** @typedef {import('./types.js').QueryStatistics} QueryStatistics */
 
 const REFRESH_MS = 5000;
 
 const LIMIT = 200;
+
+/** The empty one is all time. */
+const PERIODS = ['15m', '1h', '24h', '7d', '30d', ''];
 
 /** The statements that have a plan, after any comments. */
 const HAS_PLAN = /^(?:[\s(]|--.*\n|\/\*(?:[^*]|\*(?!\/))*\*\/)*(select|insert|update|delete|merge|with|values|table)\b/i;
 
 /** Columns of the statistics, all of them numbers. @type {('total_ms' | 'mean_ms' | 'max_ms' | 'calls' | 'rows' | 'blocks_read')[]} */
 const COLUMNS = ['total_ms', 'mean_ms', 'max_ms', 'calls', 'rows', 'blocks_read'];
+
+/** Says which sessions this one waits for, and which wait for it. @param {RunningQuery} query @param {RunningQuery[]} running */
+function blockingView({ process, blocked_by: blockers = [] }, running) {
+  const blocked = running.filter((other) => other.blocked_by?.includes(process)).map((other) => other.process);
+  /** @param {string} word @param {number[]} processes */
+  const sentence = (word, processes) =>
+    processes.length > 0 ? t(word, { names: processes.map((one) => (one ? t('process', { process: one }) : t('prepared_transaction'))).join(', ') }) : '';
+  return blockers.length + blocked.length > 0 ? html`<p class="problem">${sentence('blocked_by', blockers)} ${sentence('blocks', blocked)}</p>` : nothing;
+}
 
 export class QueriesPage {
   /**
@@ -37,6 +48,9 @@ export class QueriesPage {
     /** @type {unknown} */
     this.problem = undefined;
     this.sorted = COLUMNS[0];
+    this.period = '';
+    this.ofPlatform = false;
+    this.asked = 0;
     this.isOpen = false;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.soon = undefined;
@@ -54,9 +68,14 @@ export class QueriesPage {
 
   async load() {
     clearTimeout(this.soon);
+    const mine = ++this.asked;
+    const query = `limit=${LIMIT}${this.period && `&since=${this.period}`}${this.ofPlatform ? '&platform=true' : ''}`;
     try {
-      this.queries = await get(`${this.path}?limit=${LIMIT}`);
-      this.problem = undefined;
+      const queries = await get(`${this.path}?${query}`);
+      if (mine === this.asked) {
+        this.queries = queries;
+        this.problem = undefined;
+      }
     } catch (error) {
       this.problem = error;
     }
@@ -67,11 +86,18 @@ export class QueriesPage {
     }
   }
 
+  /** @param {{period?: string, ofPlatform?: boolean}} wanted */
+  choose(wanted) {
+    Object.assign(this, wanted);
+    update();
+    this.load();
+  }
+
   /** @param {RunningQuery} query */
   cancel(query) {
     return attempt(async () => {
       await post(`${this.path}/${encodeURIComponent(query.id)}/cancel`);
-      say(t('query_cancelled'));
+      say(t(query.state === 'active' ? 'query_cancelled' : 'session_ending'));
       await this.load();
     });
   }
@@ -88,7 +114,19 @@ export class QueriesPage {
     if (!this.queries) {
       return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
     }
-    return html`${this.runningView(this.queries)} ${this.statisticsView(this.queries.items)}`;
+    return html`${this.runningView(this.queries)} ${this.filtersView(this.queries)} ${this.statisticsView(this.queries)}`;
+  }
+
+  /** The hint describes the figures that are shown, which lag behind a choice. @param {Queries} queries */
+  filtersView({ since }) {
+    /** @param {string} period */
+    const chip = (period) =>
+      html`<button class="chip" aria-pressed=${period === this.period} @click=${() => this.choose({ period })}>${t(period ? `r_${period}` : 'all_time')}</button>`;
+    return html`<div class="filters">
+      <div class="chips" role="group" aria-label=${t('period')}>${PERIODS.map(chip)}</div>
+      <label class="check"><input type="checkbox" .checked=${this.ofPlatform} @change=${() => this.choose({ ofPlatform: !this.ofPlatform })} />${t('with_platform')}</label>
+      <small class="period">${since ? t('figures_since', { moment: moment(since) }) : t('figures_all')}</small>
+    </div>`;
   }
 
   /** @param {Queries} queries */
@@ -105,22 +143,25 @@ export class QueriesPage {
             <code>${query.query}</code>
             <small>
               <time datetime=${query.started_at} title=${moment(query.started_at)}>${ago(query.started_at)}</time>
-              <span>${query.user}</span> <span>${query.application}</span> <span class="tag">${query.state}</span>
+              <span>${t('process', query)}</span> <span>${query.user}</span> <span>${query.application}</span> <span class="tag">${query.state}</span>
               ${query.waits_for ? html`<span class="tag">${query.waits_for}</span>` : nothing}
             </small>
-            ${may('can_scale') ? html`<button class="quiet small bad" @click=${() => this.cancel(query)}>${t('cancel_query')}</button>` : nothing}
+            ${blockingView(query, running)}
+            ${may('can_scale') ? html`<button class="quiet small bad" @click=${() => this.cancel(query)}>${t(query.state === 'active' ? 'cancel_query' : 'end_session')}</button>` : nothing}
           </li>`,
         )}
       </ol>
     </section>`;
   }
 
-  /** @param {QueryStatistics[]} items */
-  statisticsView(items) {
+  /** @param {Queries} queries */
+  statisticsView({ items, since }) {
     if (items.length === 0) {
-      return emptyView(t('no_statistics'), t('no_statistics_hint'));
+      return emptyView(t(since ? 'none_in_period' : 'no_statistics'), t('no_statistics_hint'));
     }
-    const rows = items.toSorted((one, other) => other[this.sorted] - one[this.sorted]);
+    const columns = COLUMNS.filter((column) => column in items[0]);
+    const sorted = columns.includes(this.sorted) ? this.sorted : columns[0];
+    const rows = items.toSorted((one, other) => (other[sorted] ?? 0) - (one[sorted] ?? 0));
     const sortBy = (/** @type {typeof COLUMNS[number]} */ column) => () => {
       this.sorted = column;
       update();
@@ -129,9 +170,9 @@ export class QueriesPage {
       <thead>
         <tr>
           <th scope="col">${t('statement')}</th>
-          ${COLUMNS.map(
+          ${columns.map(
             (column) =>
-              html`<th scope="col" aria-sort=${column === this.sorted ? 'descending' : nothing}>
+              html`<th scope="col" aria-sort=${column === sorted ? 'descending' : nothing}>
                 <button @click=${sortBy(column)}>${t(`q_${column}`)}</button>
               </th>`,
           )}
@@ -143,8 +184,8 @@ export class QueriesPage {
           (item) =>
             html`<tr>
               <td><code title=${item.query}>${item.query}</code></td>
-              ${COLUMNS.map(
-                (column) => html`<td data-name=${t(`q_${column}`)}>${column.endsWith('_ms') ? milliseconds(item[column]) : count(item[column])}</td>`,
+              ${columns.map(
+                (column) => html`<td data-name=${t(`q_${column}`)}>${(column.endsWith('_ms') ? milliseconds : count)(item[column] ?? 0)}</td>`,
               )}
               <td class="actions">${this.planButton(item.query)}</td>
             </tr>`,

@@ -5,6 +5,7 @@ import { ApiError, get, pathOf, post, settled } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
 import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
+import { laterWorkView } from './later-work.js';
 import { lossesView } from './operation-texts.js';
 import { awaitEnd } from './outcome.js';
 import { preparationOf, scriptView } from './preparing.js';
@@ -22,20 +23,29 @@ import { t } from './words.js';
  * @param {unknown} [fields] further parts of the form
  */
 export function askToRestore(database, moment, then, fields = nothing) {
-  askToReplace(database, {
+  /** @type {import('./types.js').History | undefined} */
+  let history;
+  const redraw = askToReplace(database, {
     word: 'restore',
-    view: html`<p>${t('restore_hint', database)}</p><p class="target">${momentView(moment)}</p>`,
+    view: () => html`<p>${t('restore_hint', database)}</p><p class="target">${momentView(moment)}</p>${laterWorkView(moment, history)}`,
     fields,
     body: () => ({ at: moment.at }),
     then,
   });
+  // Without the history, the dialog still says how far back the moment is.
+  get(`${pathOf(database)}/history`)
+    .catch(() => undefined)
+    .then((found) => {
+      history = found;
+      redraw();
+    });
 }
 
 /** @param {Database} branch @param {() => unknown} then */
 export function askToReset(branch, then) {
   askToReplace(branch, {
     word: 'reset',
-    view: html`<p>${t('reset_hint', branch)}</p>`,
+    view: () => html`<p>${t('reset_hint', branch)}</p>`,
     fields: html`${keepPasswordsView()} ${branch.prepared ? scriptView(t('prepare_again')) : nothing}`,
     body: (form) => ({ from: { keep_passwords: form.has('keep_passwords'), ...preparationOf(form) } }),
     then,
@@ -46,10 +56,11 @@ export function askToReset(branch, then) {
  * @param {Database} database
  * @param {object} parts
  * @param {'restore' | 'reset'} parts.word begins the names of the texts
- * @param {unknown} parts.view
+ * @param {() => unknown} parts.view
  * @param {unknown} parts.fields
  * @param {(form: FormData) => object} parts.body
  * @param {(form: FormData) => unknown} parts.then
+ * @returns {() => void} draws the dialog again
  */
 function askToReplace(database, { word, view, fields, body, then }) {
   const { active_connections: connections, history_retention: retention } = database;
@@ -68,7 +79,7 @@ function askToReplace(database, { word, view, fields, body, then }) {
     action: t(word),
     dismiss: () => t(isRunning ? 'close' : 'cancel'),
     dangerous: true,
-    view: () => html`${view}
+    view: () => html`${view()}
       <p>${t(`${word}_clients`)} ${connections > 0 ? t('restore_connected', { count: count(connections) }) : nothing}</p>
       ${expected === null ? html`<p>${t('losses_unknown')}</p>` : lossesView(t('losses_expected'), expected ?? [])}
       <p>${t('restore_undo', { retention: undoTimeText(retention) })}</p> ${fields}
@@ -89,6 +100,7 @@ function askToReplace(database, { word, view, fields, body, then }) {
       await then(form);
     },
   });
+  return redraw;
 }
 
 /** Returns the database when it has its new contents, and what it has lost. @param {Database} database @param {object} body */

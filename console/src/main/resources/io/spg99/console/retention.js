@@ -2,8 +2,8 @@
 
 import { html } from 'lit-html';
 import { get, pathOf, serverTime } from './api.js';
-import { retentionText } from './history-texts.js';
-import { DAY, HOUR, isAmbiguous, localText, parseExpiry, parseSpan } from './moments.js';
+import { spanText } from './history-texts.js';
+import { isAmbiguous, localText, parseExpiry, parseSpan } from './moments.js';
 import { ask, Refusal } from './ui.js';
 import { t } from './words.js';
 
@@ -28,15 +28,6 @@ export function expiryOf(typed, hint) {
 function spanOf(text) {
   const plain = text.trim().toLowerCase();
   return plain === '0' ? 0 : parseSpan(plain.startsWith('p') ? plain.replace(/[pt]/g, '') : plain);
-}
-
-/** @param {number} span in milliseconds @returns {string} like "2 days 3 hours" */
-function spanText(span) {
-  const parts = { d: span / DAY, h: (span % DAY) / HOUR, m: (span % HOUR) / 60_000, s: (span % 60_000) / 1000 };
-  const largest = Object.entries(parts)
-    .filter(([, amount]) => amount >= 1)
-    .slice(0, 2);
-  return retentionText(largest.map(([unit, amount]) => Math.floor(amount) + unit).join(''));
 }
 
 /**

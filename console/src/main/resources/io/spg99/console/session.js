@@ -2,6 +2,7 @@
 
 import { html, nothing } from 'lit-html';
 import { post } from './api.js';
+import { ownStatement } from './statements.js';
 import { loadingView, Refusal } from './ui.js';
 import { t } from './words.js';
 import './words-data.js';
@@ -19,7 +20,8 @@ const MAX_NAME_BYTES = 63;
  * @returns {Promise<any[][]>} the rows of each query, as objects
  */
 export async function readCatalog(path, queries) {
-  const { results } = await post(`${path}/sql`, { queries, read_only: true });
+  const marked = queries.map((statement) => ({ ...statement, query: ownStatement(statement.query) }));
+  const { results } = await post(`${path}/sql`, { queries: marked, read_only: true });
   return results.map((/** @type {{rows: any[]}} */ result) => result.rows);
 }
 

@@ -80,7 +80,7 @@ export function page(table, selection, offset) {
   );
   // Without a key, pages fit together only if each scan reads the table in the same order.
   const steady = ['SET LOCAL synchronize_seqscans = off', 'SET LOCAL max_parallel_workers_per_gather = 0'];
-  return [...(table.key.length ? [] : steady.map((query) => ({ query }))), rows];
+  return [...(table.key.length ? [] : steady.map((query) => ({ query: ownStatement(query) }))), rows];
 }
 
 /** @param {Table} table @param {Selection} selection */
@@ -142,4 +142,9 @@ export function insertRow(table, assignments) {
       return `INSERT INTO ${nameOf(table)} ${columns.length ? `(${columns.join(', ')}) VALUES (${values.join(', ')})` : 'DEFAULT VALUES'}`;
     }),
   ];
+}
+
+/** Marks a statement that the Console runs for itself, so that the tab Queries can hide it. @param {string} query */
+export function ownStatement(query) {
+  return `/* spg99 */ ${query}`;
 }

@@ -6,7 +6,7 @@ import { get, post, remove } from './api.js';
 import { moment } from './format.js';
 import * as live from './live.js';
 import { holder, may } from './rights.js';
-import { ask, askByName, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, askByName, attempt, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -107,7 +107,7 @@ export class TenantsPage {
               ? html`<button class="quiet small" @click=${() => this.show(tenant)}>${t('credentials')}</button>
                   <button class="quiet small" @click=${() => this.rotate(tenant)}>${t('rotate')}</button>`
               : nothing}
-            ${may('can_delete') ? html`<button class="quiet small bad" @click=${() => this.delete(tenant)}>${t('delete')}</button>` : nothing}`}
+            ${may('can_delete') ? html`<button class="quiet small bad" @click=${() => attempt(() => this.delete(tenant))}>${t('delete')}</button>` : nothing}`}
       </td>
     </tr>`;
   }
@@ -144,13 +144,17 @@ export class TenantsPage {
   }
 
   /** @param {Tenant} tenant */
-  delete(tenant) {
+  async delete(tenant) {
+    const { keepingText, keptText } = await import('./deleting.js');
+    // The period is the platform's, so any database that has been created tells it.
+    const { items } = await get(`${pathTo(tenant)}/dbs`).catch(() => ({ items: [] }));
+    const sample = items.find((/** @type {{state: string}} */ { state }) => state !== 'creating' && state !== 'deleting');
+    const keeping = sample ? await keepingText(sample, 'delete_all') : '';
     askByName({
       title: t('delete_tenant', tenant),
-      hint: t('delete_tenant_hint', tenant),
+      hint: `${t('delete_tenant_hint')} ${keeping} ${t('delete_confirm', tenant)}`,
       name: tenant.name,
       work: async () => {
-        const { keptText } = await import('./deleting.js');
         const { databases = [], databases_not_listed: more = 0 } = await remove(`${pathTo({ ...tenant, name: tenant.id })}?cascade=true`);
         const others = Math.max(0, databases.length - NAMED) + more;
         const sentences = [t('deleting_tenant', tenant), ...databases.slice(0, NAMED).map(keptText), others > 0 && t('deleting_others', { count: others })];

@@ -68,6 +68,8 @@
  * @property {string} earliest
  * @property {string} earliest_lsn
  * @property {string} latest
+ * @property {string} latest_lsn
+ * @property {string | null} last_commit_at
  * @property {Restore[]} restores newest first
  * @property {Commit[]} notable_commits newest first
  * @property {boolean} more_commits
@@ -251,7 +253,9 @@
  * @property {string} application
  * @property {string} state
  * @property {string} started_at
+ * @property {number} process
  * @property {string | null} waits_for
+ * @property {number[]} [blocked_by]
  * @property {string} query
  */
 
@@ -261,13 +265,13 @@
  * @property {number} calls
  * @property {number} total_ms
  * @property {number} mean_ms
- * @property {number} max_ms
+ * @property {number} [max_ms]
  * @property {number} rows
  * @property {number} blocks_read
  * @property {string} query
  */
 
-/** @typedef {{awake: boolean, running: RunningQuery[], items: QueryStatistics[]}} Queries */
+/** @typedef {{awake: boolean, running: RunningQuery[], since?: string | null, until?: string | null, items: QueryStatistics[]}} Queries */
 
 /** @typedef {{query: string, params?: (string | null)[]}} Statement */
 

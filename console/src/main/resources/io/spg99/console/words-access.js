@@ -28,8 +28,7 @@ const ACCESS_WORDS = {
     no_tenants_hint: 'A tenant owns databases, and has one PostgreSQL user for them.',
     credentials_of: 'Credentials of {name}',
     delete_tenant: 'Delete {name}?',
-    delete_tenant_hint:
-      'This deletes the tenant, its API keys and all its databases. Unless the platform makes deletions final, the databases stay under Recently deleted for a limited time. To confirm, type {name}.',
+    delete_tenant_hint: 'This deletes the tenant, its API keys and all its databases.',
     deleting_tenant: '{name} is being deleted.',
     create_key: 'Create API key',
     key_name_hint: 'Say what the key is for, such as “deployment”.',
@@ -69,8 +68,7 @@ const ACCESS_WORDS = {
     no_tenants_hint: 'Арендатор владеет базами; на все у него один пользователь PostgreSQL.',
     credentials_of: 'Доступ для {name}',
     delete_tenant: 'Удалить {name}?',
-    delete_tenant_hint:
-      'Арендатор, его ключи API и все его базы будут удалены. Если платформа не удаляет данные сразу, базы на время останутся в списке «Недавно удалённые». Для подтверждения введите {name}.',
+    delete_tenant_hint: 'Арендатор, его ключи API и все его базы будут удалены.',
     deleting_tenant: '{name} удаляется.',
     create_key: 'Создать ключ API',
     key_name_hint: 'Укажите назначение ключа, например «развёртывание».',

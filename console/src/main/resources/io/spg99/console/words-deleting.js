@@ -4,8 +4,12 @@ import { WORDS } from './words.js';
 
 const DELETING_WORDS = {
   en: {
-    delete_database_hint: 'Unless the platform makes deletions final, it stays under Recently deleted for a limited time. To confirm, type {name}.',
-    delete_import_hint: 'This permanently deletes the unfinished import. To confirm, type {name}.',
+    delete_kept: 'You can undelete it for {length}, under Recently deleted. After that, its data and history are gone.',
+    delete_all_kept: 'You can undelete its databases for {length}, under Recently deleted.',
+    delete_is_final: 'This deletion is final: nothing can be undeleted.',
+    delete_keeping_unknown: 'The Console could not check how long deleted data is kept. This deletion may be final.',
+    delete_import_hint: 'This permanently deletes the unfinished import.',
+    delete_confirm: 'To confirm, type {name}.',
     delete_protected: '{name} is protected. Turn that off in its settings before you delete it.',
     delete_connected: 'Open connections will be closed: {count}.',
     deleting_kept: '{name} is being deleted. It can be undeleted until {until}.',
@@ -27,8 +31,12 @@ const DELETING_WORDS = {
     purging: '{name} is being purged.',
   },
   ru: {
-    delete_database_hint: 'Если платформа не удаляет данные сразу, база на время останется в списке «Недавно удалённые». Для подтверждения введите {name}.',
-    delete_import_hint: 'Незавершённый импорт будет удалён безвозвратно. Для подтверждения введите {name}.',
+    delete_kept: 'Базу можно вернуть из списка «Недавно удалённые» ещё {length}. Потом её данные и история исчезнут.',
+    delete_all_kept: 'Его базы можно вернуть из списка «Недавно удалённые» ещё {length}.',
+    delete_is_final: 'Удаление окончательное: вернуть ничего нельзя.',
+    delete_keeping_unknown: 'Не удалось узнать, сколько хранятся удалённые данные. Удаление может быть окончательным.',
+    delete_import_hint: 'Незавершённый импорт будет удалён безвозвратно.',
+    delete_confirm: 'Для подтверждения введите {name}.',
     delete_protected: 'База {name} защищена. Перед удалением отключите защиту в её настройках.',
     delete_connected: 'Открытые соединения будут закрыты: {count}.',
     deleting_kept: '{name} удаляется. Базу можно вернуть до {until}.',

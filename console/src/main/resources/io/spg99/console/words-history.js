@@ -147,6 +147,11 @@ const HISTORY_WORDS = {
     restore_hint: 'All data in {tenant} / {name} is replaced with its state at this moment:',
     restore_clients:
       'Clients notice a short pause, and transactions in progress fail. Roles and their passwords are replaced too. The connection string stays the same.',
+    later_time: 'This undoes all changes of the last {length}.',
+    later_wal: 'This undoes all later changes, about {size} of WAL.',
+    later_all: 'This undoes all later changes.',
+    later_last_commit: 'The last known commit is from {moment}.',
+    later_notable: 'These notable commits are undone too:',
     restore_connected: 'Open connections: {count}.',
     restore_undo: 'You can undo this in the tab History, where the present state is kept for {retention}.',
     restore_running: 'The contents are being replaced. This continues if you close the dialog.',
@@ -311,6 +316,11 @@ const HISTORY_WORDS = {
     restore_hint: 'Все данные базы {tenant} / {name} будут заменены её состоянием на этот момент:',
     restore_clients:
       'Клиенты заметят короткую паузу, а незавершённые транзакции закончатся ошибкой. Роли и их пароли тоже заменяются. Строка подключения не изменится.',
+    later_time: 'Будут отменены все изменения за последние {length}.',
+    later_wal: 'Будут отменены все более поздние изменения, около {size} WAL.',
+    later_all: 'Будут отменены все более поздние изменения.',
+    later_last_commit: 'Последний известный коммит: {moment}.',
+    later_notable: 'В том числе эти важные коммиты:',
     restore_connected: 'Открытых соединений: {count}.',
     restore_undo: 'Это можно отменить на вкладке «История»: там сохранится нынешнее состояние. Срок хранения: {retention}.',
     restore_running: 'Данные заменяются. Это продолжится, даже если закрыть окно.',

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -135,8 +136,8 @@ class ConsoleIT {
                         .asText());
         choose("max_profile", "default");
         browser.click("button", "Save");
-        browser.see(".happenings .change", "Maximum profile: L3");
-        browser.see(".happenings .change", "Maximum profile: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
+        browser.see(".happenings .change", "Maximum size: L3");
+        browser.see(".happenings .change", "Maximum size: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
 
         browser.write("input[name=history_retention]", "1M");
         browser.click("button", "Save");
@@ -152,6 +153,7 @@ class ConsoleIT {
         browser.click("button", "Stop");
         browser.see(".now .state", "Asleep");
         browser.click("button", "Delete");
+        browser.see("dialog", "You can undelete it for 7 days");
         browser.write("dialog input[name=sure]", "sho");
         browser.click("dialog button", "Delete");
         assertTrue(browser.shows("dialog", "Delete shop?"), "a wrong name deletes nothing");
@@ -482,6 +484,9 @@ class ConsoleIT {
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
                 Statement statement = connection.createStatement()) {
             statement.execute("SELECT 40 + 2 AS answer");
+            // The Gateway then asks the server whether the session still has a temporary table.
+            statement.execute("CREATE TEMPORARY TABLE scratch ()");
+            statement.execute("DROP TABLE scratch");
             CompletableFuture<SQLException> failure = CompletableFuture.supplyAsync(
                     () -> assertThrows(SQLException.class, () -> statement.execute("SELECT pg_sleep(600)")));
             browser.see(".statements code", "pg_sleep(600)");
@@ -491,7 +496,33 @@ class ConsoleIT {
         }
         browser.see(".running", "it is asleep");
         browser.see(".statistics code", "SELECT $1 + $2 AS answer");
+        browser.click(".chip", "15 minutes");
+        browser.see(".period", "Since 2");
+        browser.see(".statistics code", "SELECT $1 + $2 AS answer");
+        List<String> ofGateway = List.of("pg_catalog.set_config($1, $2, $3)", "pg_catalog.pg_my_temp_schema()");
+        ofGateway.forEach(text -> assertFalse(browser.shows(".statistics code", text), text));
+        browser.click("label", "Include the platform");
+        ofGateway.forEach(text -> browser.see(".statistics code", text));
+        assertCurrentTabIsVisibleOnAPhone("logs");
         assertEquals(List.of(), browser.complaints());
+    }
+
+    /** The address has a query, so that the whole page is loaded and the tabs appear only with the database. */
+    private void assertCurrentTabIsVisibleOnAPhone(String tab) {
+        browser.command(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", 390, "height", 760, "deviceScaleFactor", 1, "mobile", true));
+        try {
+            browser.open(browser.run("return location.origin").asText() + "/?phone#/databases/demo/app/" + tab);
+            browser.see(".tabs .state", "");
+            assertTrue(browser.run(
+                            "const right = document.querySelector('.tabs a[aria-current]').getBoundingClientRect().right;"
+                                    + " return right <= document.querySelector('.tabs .state').getBoundingClientRect().left + 1")
+                    .asBoolean());
+        } finally {
+            browser.command("Emulation.clearDeviceMetricsOverride", Map.of());
+            page("#/databases");
+        }
     }
 
     /** The page is open first: the database is awake for only three seconds, in which a page may not load. */

@@ -671,6 +671,7 @@ class ConsolePagesIT {
             answers.give("/v2/tenants/demo/dbs/shop/losses", Map.of("losses", List.of(slot)));
             browser.click(".chooser button.bad:enabled", "Restore");
             browser.see("dialog .losses li", "the replication slot " + NASTY);
+            browser.see("dialog .losses", "This undoes all changes of the last ");
         }
         browser.click("dialog button[type=submit]", "Restore");
         browser.see("dialog", "can log in again: leaver");

@@ -89,8 +89,9 @@ public record Deletions(
         }
         int connections = inspected.activity().get().connections() + demand.readSessions();
         return connections > 0
-                ? Optional.of(new DatabaseReply.Conflict("the database has "
-                        + Plural.of(connections, "active connection") + ": close them, or delete with force=true"))
+                ? Optional.of(
+                        new DatabaseReply.Conflict("the database has " + Plural.of(connections, "active connection")
+                                + ": close " + (connections == 1 ? "it" : "them") + ", or delete with force=true"))
                 : Optional.empty();
     }
 

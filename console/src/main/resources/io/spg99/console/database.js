@@ -42,7 +42,7 @@ const PARTS = {
   roles: ({ tenant, name }) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
   extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
   replication: (host) => new LaterPage(async () => new (await import('./replication.js')).ReplicationPage(host)),
-  metrics: ({ tenant, name }) => new LaterPage(async () => new (await import('./metrics.js')).MetricsPart(tenant, name)),
+  metrics: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('metrics.css', import('./metrics.js'))).MetricsPart(tenant, name)),
   queries: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./queries.js'))).QueriesPage(tenant, name)),
   logs: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./logs.js'))).LogsPage(tenant, name)),
 };

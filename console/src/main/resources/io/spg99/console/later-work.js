@@ -16,10 +16,11 @@ const SHOWN_CHANGES = 5;
 /**
  * The history lacks the newest seconds, so the view never says that nothing is lost.
  *
- * @param {Moment} moment
+ * @param {Moment & {pointTime?: number}} chosen a restore point has no `time`, because it may be outside the time line
  * @param {History | undefined} history
  */
-export function laterWorkView(moment, history) {
+export function laterWorkView(chosen, history) {
+  const moment = { at: chosen.at, time: chosen.time ?? chosen.pointTime };
   if (moment.at === NOW.at) {
     return nothing;
   }

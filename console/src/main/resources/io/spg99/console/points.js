@@ -40,10 +40,11 @@ export class RestorePoints {
     return !!this.problem || !!this.points?.some(({ state }) => state !== 'ready');
   }
 
-  /** @param {string} typed @returns {(Moment & {text: string}) | undefined} the moment of the point with this name */
+  /** @param {string} typed @returns {(Moment & {text: string, pointTime?: number}) | undefined} the moment of the point with this name */
   named(typed) {
     const point = this.points?.find(({ name, state }) => name === typed.trim() && state === 'ready');
-    return point && { at: point.name, text: t('point_named', point) + (point.at ? `, ${localText(Date.parse(point.at))}` : '') };
+    const pointTime = point?.at ? Date.parse(point.at) : undefined;
+    return point && { at: point.name, pointTime, text: t('point_named', point) + (point.at ? `, ${localText(Date.parse(point.at))}` : '') };
   }
 
   /** @param {Moment} chosen */

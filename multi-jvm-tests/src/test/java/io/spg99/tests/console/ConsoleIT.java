@@ -507,13 +507,15 @@ class ConsoleIT {
         assertEquals(List.of(), browser.complaints());
     }
 
-    /** The address has a query, so that the whole page is loaded and the tabs appear only with the database. */
+    /** The whole page is loaded again, so that the tabs appear only with the database. */
     private void assertCurrentTabIsVisibleOnAPhone(String tab) {
         browser.command(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", 390, "height", 760, "deviceScaleFactor", 1, "mobile", true));
         try {
-            browser.open(browser.run("return location.origin").asText() + "/?phone#/databases/demo/app/" + tab);
+            String origin = browser.run("return location.origin").asText();
+            browser.open("about:blank");
+            browser.open(origin + "/#/databases/demo/app/" + tab);
             browser.see(".tabs .state", "");
             assertTrue(browser.run(
                             "const right = document.querySelector('.tabs a[aria-current]').getBoundingClientRect().right;"

@@ -7,14 +7,14 @@
  * spg99.session_report = on, each ReadyForQuery outside of a transaction is preceded by a ParameterStatus named spg99.session,
  * if its value is another than the last one:
  *
- *   1 ask=N defaults=N sequence=N hidden=N load=N flags=LCB
+ *   1 ask=N defaults=N sequence=N hidden=N load=N pid=N flags=LCB
  *   s3,2:foo42          a setting of the session: lengths in bytes, name, value as set_config takes it
  *   c6,1:my.foo7        the same of a parameter that no module has defined
  *   r6,0:my.foo         one of these that was set and is not any more: it is '', not absent
  *   d12,1:lock_timeout0 a default that ALTER ROLE or ALTER DATABASE ... SET has replaced, as it was before
  *
  * without line ends in between. The numbers count occasions to ask for what is not said here (ask), changed defaults, reads of currval or
- * lastval, things that nobody can be asked for, and libraries loaded on demand.
+ * lastval, things that nobody can be asked for, libraries loaded on demand, and calls of pg_backend_pid, if there were any.
  * The flags: session Locks, held Cursors, local Buffers, changes are Tracked (see below), and the settings eXceed their
  * limit and are left out.
  *
@@ -96,6 +96,7 @@ typedef struct
     unsigned long sequences;
     unsigned long hidden;
     unsigned long loads;
+    unsigned long pids;
     unsigned long locks;
     unsigned long cursors;
     unsigned long buffers;
@@ -312,17 +313,20 @@ collect_settings(void)
 static void
 write_report(void)
 {
-    char head[200];
+    char head[240];
+    char pids[32] = "";
     int length;
 
     if (!too_much && !dedicated)
         collect_settings();
+    if (now.pids > 0)
+        snprintf(pids, sizeof(pids), "pid=%lu ", now.pids);
     report.length = 0;
     add_bytes(&report, REPORT, sizeof(REPORT));
     length = snprintf(
-        head, sizeof(head), "1 ask=%lu defaults=%lu sequence=%lu hidden=%lu load=%lu flags=%s%s%s%s%s ", now.asks,
-        now.defaults, now.sequences, now.hidden, now.loads, now.locks > 0 ? "L" : "", now.cursors > 0 ? "C" : "",
-        now.buffers > 0 ? "B" : "", tracked ? "T" : "", too_much ? "X" : "");
+        head, sizeof(head), "1 ask=%lu defaults=%lu sequence=%lu hidden=%lu load=%lu %sflags=%s%s%s%s%s ",
+        now.asks, now.defaults, now.sequences, now.hidden, now.loads, pids, now.locks > 0 ? "L" : "",
+        now.cursors > 0 ? "C" : "", now.buffers > 0 ? "B" : "", tracked ? "T" : "", too_much ? "X" : "");
     add_bytes(&report, head, (size_t) length);
     add_bytes(&report, entries.bytes, entries.length);
     add_bytes(&report, defaults.bytes, defaults.length);
@@ -526,6 +530,9 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
             on_sequence_read();
         else if (object == F_SETSEED)
             now.hidden++;
+        /* An audit trigger asks in every transaction. If it counted, clients could no longer share connections. */
+        else if (object == F_PG_BACKEND_PID && !dedicated && pg_trigger_depth(NULL) == 0)
+            now.pids++;
     }
     else if (access == OAT_POST_CREATE || access == OAT_DROP)
     {

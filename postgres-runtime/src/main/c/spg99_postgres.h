@@ -1845,6 +1845,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_SETVAL_REGCLASS_INT8 1576
 #define F_SETSEED 1599
 #define F_SETVAL_REGCLASS_INT8_BOOL 1765
+#define F_PG_BACKEND_PID 2026
 #define F_SET_CONFIG 2078
 #define F_PG_TERMINATE_BACKEND 2096
 #define F_PG_DATABASE_SIZE_NAME 2168
@@ -2218,6 +2219,7 @@ extern PgStat_SubXactStatus *pgstat_get_xact_stack_level(int level);
 extern int64_t nextval_internal(Oid sequence, bool check_permissions);
 extern Datum lastval(FunctionCallInfo call);
 extern Datum pg_sequence_last_value(FunctionCallInfo call);
+extern Datum pg_trigger_depth(FunctionCallInfo call);
 
 /*
  * PostgreSQL defines the last three structures in its .c files, so no header can confirm them. The check knows them by

@@ -42,6 +42,8 @@ final class DatabaseSummary {
             "archive_lag_seconds",
             "last_used_at");
 
+    private static final String AWAKE_BECAUSE = "awake_because";
+
     private DatabaseSummary() {}
 
     static void print(Output output, Json database) {
@@ -57,11 +59,17 @@ final class DatabaseSummary {
         Json summary = summary(database);
         Json details = Json.object();
         database.fields().forEach((field, value) -> {
-            if (!summary.has(field) && !field.equals(BroughtBack.FIELD) && !field.equals("slots")) {
+            if (!summary.has(field)
+                    && !List.of(BroughtBack.FIELD, "slots", AWAKE_BECAUSE).contains(field)) {
                 details.with(field, value);
             }
         });
         output.one(summary);
+        List<Json> causes = database.items(AWAKE_BECAUSE);
+        if (!causes.isEmpty()) {
+            output.raw("\n");
+            output.list(causes, "AWAKE BECAUSE=message", "LAST REQUEST=last_request_at", "CLIENT=client_id");
+        }
         List<Json> slots = database.items("slots");
         if (!slots.isEmpty()) {
             output.raw("\n");

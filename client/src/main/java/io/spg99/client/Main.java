@@ -37,7 +37,7 @@ public final class Main {
                         DatabaseCommands.all().stream(),
                         Stream.of(Dsn.command()),
                         ProgramCommands.all().stream(),
-                        Stream.of(Events.command(), AuditCommand.command()),
+                        Stream.of(Events.command(), AuditCommand.command(), ClientsCommand.command()),
                         MonitoringCommands.all().stream(),
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),

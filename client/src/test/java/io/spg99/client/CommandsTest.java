@@ -73,6 +73,25 @@ class CommandsTest {
     }
 
     @Test
+    void clientsAreListedAsTextAndEnded() {
+        String path = "/v2/tenants/acme/dbs/shop/clients";
+        platform.answers.put(path, new Api.Answer(200, """
+        {"items": [{"id": "a1", "application_name": "\\u001b[2Jcron", "pinned": ["listen", "advisory_lock"]}],
+         "missing_gateways": 1}"""));
+        platform.answers.put(path + "/a1", new Api.Answer(204, ""));
+
+        Outcome listed = platform.run("clients", "acme/shop");
+
+        assertTrue(listed.out().matches("(?s).*\\na1 .*\\uFFFD\\[2Jcron .* listen,advisory_lock .*"), listed.out());
+        assertTrue(listed.err().contains("may be incomplete"), listed.err());
+        assertEquals(
+                "Ended client a1.\n",
+                platform.run("clients", "acme/shop", "--end", "a1").out());
+        assertEquals(List.of("DELETE " + path + "/a1"), platform.changes);
+        assertRefused(2, "TENANT/DB", "clients", "acme", "--end", "a1");
+    }
+
+    @Test
     void nothingToListIsSaidOnStandardErrorAndIsAnEmptyListForPrograms() {
         Outcome none = platform.run("db", "list", "--state", "ready");
         assertEquals("", none.out());

@@ -59,7 +59,8 @@ export function mergeRecords(known, fresh) {
 
 /** @param {Happening} event */
 export function causesOf({ reason = '' }) {
-  return Object.keys(CAUSES).filter((cause) => CAUSES[cause].test(reason));
+  // Quoted names are a client's own text.
+  return Object.keys(CAUSES).filter((cause) => CAUSES[cause].test(reason.split(': role "')[0]));
 }
 
 /** @param {Happening} event */

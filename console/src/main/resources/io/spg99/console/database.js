@@ -43,6 +43,7 @@ const PARTS = {
   extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
   replication: (host) => new LaterPage(async () => new (await import('./replication.js')).ReplicationPage(host)),
   metrics: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('metrics.css', import('./metrics.js'))).MetricsPart(tenant, name)),
+  clients: (host) => new LaterPage(async () => new (await import('./clients.js')).ClientsPage(host)),
   queries: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./queries.js'))).QueriesPage(tenant, name)),
   logs: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('monitoring.css', import('./logs.js'))).LogsPage(tenant, name)),
 };
@@ -111,6 +112,8 @@ export class DatabasePage {
     this.origin = undefined;
     /** Loaded for an unfinished import. @type {typeof import('./moving-in.js') | undefined} */
     this.movingIn = undefined;
+    /** @type {typeof import('./clients.js') | undefined} */
+    this.clients = undefined;
     /** The text of the expiry's field, while it has changes that are not saved. */
     this.expiry = '';
     this.asked = 0;
@@ -217,6 +220,14 @@ export class DatabasePage {
     this.part?.refresh?.();
     this.loadOrigin();
     this.loadMovingIn();
+    this.loadClients();
+  }
+
+  async loadClients() {
+    if (this.database?.awake_because?.length && !this.clients) {
+      this.clients = await import('./clients.js').catch(() => undefined);
+      update();
+    }
   }
 
   async loadMovingIn() {
@@ -284,7 +295,7 @@ export class DatabasePage {
 
   /** @param {Database} database */
   overview(database) {
-    return html`${this.stateView(database)}
+    return html`${this.stateView(database)} ${this.clients?.awakeView(database.awake_because)}
       <div class="columns">
         <div>${this.connectView(database)} ${this.settingsView(database)}</div>
         <div>${this.detailsView(database)} ${this.recentView()}</div>

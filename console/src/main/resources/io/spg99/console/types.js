@@ -15,6 +15,7 @@
  * @property {string} created_at
  * @property {string | null} last_used_at
  * @property {number} active_connections
+ * @property {AwakeCause[]} [awake_because]
  * @property {string} current_profile
  * @property {string} target_profile
  * @property {string | null} candidate_profile
@@ -272,6 +273,16 @@
  */
 
 /** @typedef {{awake: boolean, running: RunningQuery[], since?: string | null, until?: string | null, items: QueryStatistics[]}} Queries */
+
+/**
+ * @typedef {object} AwakeCause
+ * @property {string} reason
+ * @property {string} [role]
+ * @property {string} [address]
+ * @property {string} [application_name]
+ * @property {string} [last_request_at]
+ * @property {number} [interval_seconds]
+ */
 
 /** @typedef {{query: string, params?: (string | null)[]}} Statement */
 

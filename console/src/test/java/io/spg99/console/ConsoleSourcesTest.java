@@ -56,6 +56,7 @@ class ConsoleSourcesTest {
                 "words-activity.js",
                 "words-audit.js",
                 "words-charts.js",
+                "words-clients.js",
                 "words-cluster.js",
                 "words-data.js",
                 "words-deleting.js",

@@ -78,7 +78,7 @@ class ArchitectureTest {
             new MavenModule("pg-wire", "gateway.wire", ""),
             new MavenModule(
                     "gateway-actors",
-                    "gateway gateway.cancel gateway.console gateway.lease gateway.login gateway.pool gateway.server"
+                    "gateway gateway.cancel gateway.client gateway.console gateway.lease gateway.login gateway.pool gateway.server"
                             + " gateway.replication gateway.session",
                     "postgres-runtime pg-wire"),
             new MavenModule(

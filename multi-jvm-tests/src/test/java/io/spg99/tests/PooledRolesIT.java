@@ -3,10 +3,12 @@ package io.spg99.tests;
 import static io.spg99.tests.FirstColumn.text;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -111,10 +113,72 @@ class PooledRolesIT {
     }
 
     @Test
+    void givenARolesClient_thenTheApiNamesItForTheWakeAndItsLock_andEndsIt() throws Exception {
+        ApiClient api = dev.api();
+        String path = databases.path(name);
+        api.post(path + "/stop", "");
+        await("state", "stopped");
+        try (Connection client = web(name)) {
+            execute(client, "SELECT pg_advisory_lock(1)");
+            await("state", "ready");
+
+            Awaitility.await().atMost(Limits.HANG).untilAsserted(() -> {
+                String events = api.get("/v2/activity?database=" + dev.get("tenant") + "/" + name)
+                        .body()
+                        .toString();
+                assertTrue(events.contains("a client is waiting: role \\\"web\\\" from 127.0.0.1"), events);
+                assertEquals(
+                        "advisory_lock",
+                        api.get(path).body().at("/awake_because/0/reason").asText());
+                JsonNode listed = api.get("/v2/tenants/" + dev.get("tenant") + "/dbs?state=ready&limit=500")
+                        .body();
+                assertTrue(
+                        listed.path("items")
+                                .valueStream()
+                                .anyMatch(database -> database.path("name")
+                                                .asText()
+                                                .equals(name)
+                                        && database.path("active_connections").asInt() == 1),
+                        listed::toString);
+            });
+            JsonNode clients = api.get(path + "/clients").body();
+            assertEquals("web", clients.at("/items/0/role").asText(), clients::toString);
+            assertEquals(
+                    204,
+                    api.delete(path + "/clients/" + clients.at("/items/0/id").asText())
+                            .status());
+            assertEquals(
+                    "57P01",
+                    assertThrows(SQLException.class, () -> execute(client, "SELECT 1"))
+                            .getSQLState());
+        }
+    }
+
+    @Test
+    void givenAnIdleSession_whenItsSleepingDatabaseIsRenamed_thenItsNextStatementSaysSo() throws Exception {
+        set("{\"sql_managed\":true}");
+        try (Connection idle = web(name)) {
+            dev.api().post(databases.path(name) + "/stop", "");
+            await("state", "stopped");
+            databases.execute("app", "ALTER DATABASE " + name + " RENAME TO renamed_while_idle");
+
+            SQLException ended = assertThrows(SQLException.class, () -> execute(idle, "SELECT 1"));
+
+            assertEquals("3D000", ended.getSQLState());
+            assertTrue(
+                    String.valueOf(ended.getMessage()).contains("database \"" + name + "\" was renamed"),
+                    ended::toString);
+        }
+        databases.execute("app", "ALTER DATABASE renamed_while_idle RENAME TO " + name);
+    }
+
+    @Test
     void givenSqlOverHttpAsARole_thenItSharesAConnectionWithTheRolesOtherClients() throws Exception {
         try (Connection other = web(name);
                 HttpClient http = HttpClient.newHttpClient()) {
-            String state = "SELECT session_user || ' ' || pg_backend_pid() AS v";
+            // A call of pg_backend_pid would reserve the connection.
+            String state = "SELECT session_user || ' ' || pid AS v FROM pg_stat_activity"
+                    + " WHERE state = 'active' AND query = current_query()";
             HttpRequest request = HttpRequest.newBuilder(URI.create(dev.get("api_url") + "/sql"))
                     .header(
                             "Neon-Connection-String",

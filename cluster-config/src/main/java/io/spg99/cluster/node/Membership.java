@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.lifecycle.catalog.Format;
+import io.spg99.lifecycle.database.ShardedDatabases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -133,6 +134,9 @@ final class Membership {
             Zones.configured(common).map(Zones::role).ifPresent(roles::add);
         }
         Stream.of(Format.values()).map(Format::role).forEach(roles::add);
+        if (settings.roles().contains(Role.COMPUTE)) {
+            roles.add(ShardedDatabases.NAMES_CLIENTS);
+        }
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {
             own.put(SourcePolicy.SETTING, List.of("127.0.0.0/8", "::1"));

@@ -292,6 +292,12 @@ public final class DatabaseRows implements DatabaseCatalog {
                 WHERE database_id > ? ORDER BY database_id LIMIT ?""", TEXT, afterId, limit);
     }
 
+    /** Returns whether a database has an enabled subscription. */
+    public CompletionStage<Boolean> isSubscriber(String databaseId) {
+        return sql.first("SELECT database_id FROM catalog.subscriber WHERE database_id = ?", TEXT, databaseId)
+                .thenApply(Optional::isPresent);
+    }
+
     @Override
     public CompletionStage<Done> subscribed(String databaseId, boolean subscribed) {
         String change = subscribed

@@ -1,20 +1,15 @@
 package io.spg99.lifecycle.http;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DatabaseSearch;
 import io.spg99.lifecycle.catalog.DatabaseSearch.Order;
-import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.DatabaseView;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** The databases of all tenants that a key sees, in one list. */
@@ -23,11 +18,6 @@ record AllDatabasesRoutes(ApiServices services) {
     private static final int SEARCH_LENGTH = 200;
     private static final String ORDERS =
             String.join(", ", Arrays.stream(Order.values()).map(Order::word).toList());
-
-    /** How many databases of a page are asked for their live state. The others show their last reported state. */
-    private static final int ASKED = 100;
-
-    private static final long ASK_LIMIT_MILLIS = 1000;
 
     record Answer(List<ObjectNode> items, long total, int limit, long offset, Map<String, Long> states) {}
 
@@ -58,7 +48,8 @@ record AllDatabasesRoutes(ApiServices services) {
         return services.catalog()
                 .search()
                 .find(question)
-                .thenCompose(found -> asTheyAre(found.rows())
+                .thenCompose(found -> new LiveViews(services.databases())
+                        .of(found.rows())
                         .thenApply(views -> LiveOrder.sort(views, question))
                         .thenCompose(this::withImports)
                         .thenCompose(views -> ReadersFields.addDsn(views, services))
@@ -76,27 +67,5 @@ record AllDatabasesRoutes(ApiServices services) {
                 .orElseGet(() -> found.states().values().stream()
                         .mapToLong(Long::longValue)
                         .sum());
-    }
-
-    /** Asks running databases for their live connection count. Sleeping ones are not asked. */
-    private CompletionStage<List<DatabaseView>> asTheyAre(List<DatabaseRow> rows) {
-        List<CompletableFuture<DatabaseView>> views = new ArrayList<>();
-        int asked = 0;
-        for (DatabaseRow row : rows) {
-            DatabaseView known = row.shown();
-            if (!row.state().equals(Lifecycle.READY.word()) || asked == ASKED) {
-                views.add(CompletableFuture.completedFuture(known));
-                continue;
-            }
-            asked++;
-            views.add(services.databases()
-                    .describe(known.id())
-                    .thenApply(reply -> reply instanceof DatabaseReply.Described described ? described.view() : known)
-                    .toCompletableFuture()
-                    .completeOnTimeout(known, ASK_LIMIT_MILLIS, TimeUnit.MILLISECONDS)
-                    .exceptionally(failure -> known));
-        }
-        return CompletableFuture.allOf(views.toArray(CompletableFuture[]::new))
-                .thenApply(done -> views.stream().map(CompletableFuture::join).toList());
     }
 }

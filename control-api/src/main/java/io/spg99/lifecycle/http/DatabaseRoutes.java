@@ -61,7 +61,7 @@ final class DatabaseRoutes {
         this.credentials = new CredentialRoutes(services, settings);
     }
 
-    List<Route> routes() {
+    List<Route> routes(AwakeField awake) {
         String list = "/v2/tenants/{tenant}/dbs";
         String one = list + "/{database}";
         return List.of(
@@ -69,7 +69,7 @@ final class DatabaseRoutes {
                 Route.get(list, this::list)
                         .forBranchKeys()
                         .query("state", "parent", DeletedDatabases.DELETED, "limit", "offset"),
-                Route.get(one, request -> FailedBranches.explain(catalog, request, get(request)))
+                Route.get(one, request -> FailedBranches.explain(catalog, request, get(request, awake)))
                         .forBranchKeys(),
                 Route.of(HttpMethods.PATCH, one, this::change)
                         .rightsOf(Use.CHANGE)
@@ -134,8 +134,9 @@ final class DatabaseRoutes {
                 .thenCompose(tenant -> parentFilter(request, tenant)
                         .thenCompose(parent ->
                                 catalog.databases().list(tenant.id(), state, parent, branchKey, limit, offset)))
-                .thenCompose(page -> withAddresses(
-                                page.items().stream().map(DatabaseRow::shown).toList())
+                .thenCompose(page -> new LiveViews(services.databases())
+                        .of(page.items())
+                        .thenCompose(this::withAddresses)
                         .thenApply(items -> Responses.page(new Page<>(items, page.total()), limit, offset)));
     }
 
@@ -167,17 +168,23 @@ final class DatabaseRoutes {
         return request.choice("state", STATES, Lifecycle::word);
     }
 
-    private CompletionStage<HttpResponse> get(ApiRequest request) {
+    private CompletionStage<HttpResponse> get(ApiRequest request, AwakeField awake) {
         return findEvenIfOutdated(catalog, request)
-                .thenCompose(found -> services.databases()
-                        .describe(found.id())
-                        .thenCompose(reply -> reply instanceof DatabaseReply.NotFound
-                                        && !found.row().deleting()
-                                        && found.row().view().isEmpty()
-                                ? answers.of(
-                                        StatusCodes.OK,
-                                        new DatabaseReply.Described(found.row().shown()))
-                                : answers.of(StatusCodes.OK, reply)));
+                .thenCompose(this::describe)
+                .thenCompose(reply -> Applied.of(catalog, reply))
+                .thenCompose(applied -> awake.of(applied.view())
+                        .thenCompose(causes -> answers.of(StatusCodes.OK, applied, Map.of(AwakeField.NAME, causes))));
+    }
+
+    /** The catalog lists a new database before its actor knows it. */
+    private CompletionStage<DatabaseReply> describe(Found found) {
+        return services.databases()
+                .describe(found.id())
+                .thenApply(reply -> reply instanceof DatabaseReply.NotFound
+                                && !found.row().deleting()
+                                && found.row().view().isEmpty()
+                        ? new DatabaseReply.Described(found.row().shown())
+                        : reply);
     }
 
     private CompletionStage<HttpResponse> change(ApiRequest request) {

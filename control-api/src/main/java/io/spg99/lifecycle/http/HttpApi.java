@@ -88,6 +88,7 @@ public final class HttpApi {
     static List<Route> routes(ApiServices services, ApiSettings settings, SqlRoutes sql, Config config) {
         EventStreams streams = new EventStreams(services.catalog());
         DatabaseOperations operations = operations(services, settings, sql, config, "spg99_build_change");
+        Gateways gateways = new Gateways(sql.system(), services.nodes());
         return Stream.of(
                         new SystemRoutes(services.health(), services.meters(), services::currentCa).routes(),
                         new ClusterRoutes(services.health()).routes(),
@@ -102,7 +103,9 @@ public final class HttpApi {
                         new RequiredScriptRoutes(services).routes(),
                         new TenantRoutes(services, settings, operations).routes(),
                         new AllDatabasesRoutes(services).routes(),
-                        new DatabaseRoutes(services, settings, operations).routes(),
+                        new DatabaseRoutes(services, settings, operations)
+                                .routes(new AwakeField(services.catalog(), gateways)),
+                        new ClientRoutes(services.catalog(), gateways).routes(),
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services, operations).routes(),
                         new RestorePointRoutes(services).routes(),

@@ -58,13 +58,15 @@ final class SqlRoutes {
     /** It is not a field of the body, because an older server ignores unknown fields but refuses unknown parameters. */
     private static final String ENFORCE_READ_ONLY = "enforce_read_only";
 
+    private final ActorSystem<?> system;
     private final ApiServices services;
     private final Catalog catalog;
     private final SqlRunner runner;
     private final Materializer materializer;
     private final AtomicInteger tunnels = new AtomicInteger();
 
-    private SqlRoutes(ApiServices services, SqlRunner runner, Materializer materializer) {
+    private SqlRoutes(ActorSystem<?> system, ApiServices services, SqlRunner runner, Materializer materializer) {
+        this.system = system;
         this.services = services;
         this.catalog = services.catalog();
         this.runner = runner;
@@ -74,9 +76,14 @@ final class SqlRoutes {
     static SqlRoutes with(ActorSystem<?> system, ApiServices services) {
         SqlSettings settings = SqlSettings.from(system.settings().config());
         return new SqlRoutes(
+                system,
                 services,
                 new SqlRunner(system, settings, services.gatewayAddress(), services::currentCa),
                 SystemMaterializer.get(system).materializer());
+    }
+
+    ActorSystem<?> system() {
+        return system;
     }
 
     /** A connection on which nothing moves for longer is closed, but not while its client waits for a long query. */

@@ -72,6 +72,7 @@ class KeysTest {
                 .replace("{timeline}", "a".repeat(32))
                 .replace("{point}", "v1")
                 .replace("{operation}", "1")
+                .replace("{client}", "1")
                 .replace("{query}", "1");
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.gateway.lease;
 
+import io.spg99.gateway.client.ClientOrigin;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +54,9 @@ public final class GatewayRegistry {
     /** What still uses the writer, in answer to {@link LeaseHolder#frozen}. */
     public record Draining(String databaseId, LeaseHolder holder, int freeze, int running, int pinned)
             implements Command {}
+
+    /** Names the client whose request may be about to wake the database. */
+    public record Waiting(String databaseId, ClientOrigin client) implements Command {}
 
     /** The holder is done, or does not want to wait any longer. */
     public record Return(String databaseId, LeaseHolder holder) implements Command {}
@@ -157,6 +161,7 @@ public final class GatewayRegistry {
             case Keep keep ->
                 child(keep.databaseId())
                         .tell(new GatewayDatabase.Keep(keep.holder(), keep.connections(), keep.lease()));
+            case Waiting waiting -> leases.nameWaiting(waiting.databaseId(), waiting.client());
             case Demand demand -> onDemand(demand);
             case EndDemand end ->
                 Optional.ofNullable(routers.remove(end.router())).ifPresent(context::stop);

@@ -68,6 +68,9 @@ final class ClientConnection {
     /** For the end of log lines: it names the database once the client has logged in. */
     String inDatabase = "";
 
+    /** When the client has logged in or last sent something, to within {@link RecentRequests#RESOLUTION_MILLIS}. */
+    long lastRequestMillis;
+
     private final Future<?> loginTimeout;
     private @Nullable AtomicInteger countedIn;
     private boolean closing;

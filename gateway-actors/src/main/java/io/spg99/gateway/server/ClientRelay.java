@@ -102,7 +102,7 @@ final class ClientRelay implements ServerConnection.Receiver {
         }
         reading = true;
         pool.traffic().receivedFromClient(bytes.readableBytes());
-        pool.activity().markActive();
+        pool.activity().markActive(status);
         input.append(bytes);
         proceed();
     }

@@ -61,7 +61,6 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
 
     private final SharedSessionData shared;
     private final boolean dedicated;
-    /** Identifies this session to the server connections that it has used. */
     private final long number;
 
     private final SessionState state = new SessionState();
@@ -144,6 +143,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     }
 
     @Override
+    public long number() {
+        return number;
+    }
+
+    @Override
     public void keepDefaults(Map<String, String> replaced) {
         if (!dedicated && !login.isReported()) {
             carried.keepDefaults(replaced);
@@ -217,6 +221,11 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     void moveTo(ServerPool next) {
         if (next == pool) {
             return;
+        }
+        ServerConnection reserved = state.reserved();
+        if (reserved != null) {
+            // The client lives on, so the process ID that it knows must not pass to another one.
+            dispatcher.drop(reserved);
         }
         pool.leave(this);
         usePool(next);
@@ -301,6 +310,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         server.attach(this, relay);
         if (dedicated) {
             state.become(Phase.ACTIVE);
+            protocol.answers().loggedIn();
             output.completeLogin(server, state.waitedNanos());
             return;
         }
@@ -698,6 +708,20 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         }
     }
 
+    @Override
+    public void terminate() {
+        ServerConnection server = state.server();
+        if (server != null && state.is(Phase.ACTIVE) && protocol.backendBusy()) {
+            // A backend notices a closed connection only when it reads or writes, and keeps its locks until then.
+            CompletionStage<Done> unused = server.cancel();
+        }
+        if (output.loginCompleted()) {
+            abort(STOPPING);
+        } else {
+            fail(STOPPING);
+        }
+    }
+
     private void abortWithServer() {
         abort(pool.servesReplica() ? REPLICA_LOST : WRITER_LOST);
     }
@@ -733,6 +757,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         boolean transactionOver = protocol.transactionOver();
         protocol.release();
         memory.release();
+        ServerConnection reserved = state.reserved();
+        if (reserved != null) {
+            reserved.endReservation();
+        }
         ServerConnection server = state.server();
         state.detach();
         if (server != null) {

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.cancel.CancelRelay;
+import io.spg99.gateway.client.ClientService;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
@@ -21,6 +22,7 @@ import org.apache.pekko.actor.typed.Props;
  * @param tenants  who may log in
  * @param registry holds the leases
  * @param cancels  takes cancel requests that reached other Gateways
+ * @param clients  answers the API's questions about this Gateway's clients
  * @param reload   looks for other certificates, again and again
  */
 record ClusterLink(
@@ -28,6 +30,7 @@ record ClusterLink(
         TenantDirectory tenants,
         ActorRef<GatewayRegistry.Command> registry,
         ActorRef<CancelRelay.Command> cancels,
+        ActorRef<ClientService.Command> clients,
         Cancellable reload) {
 
     static ClusterLink open(
@@ -46,6 +49,10 @@ record ClusterLink(
                 system.systemActorOf(
                         CancelRelay.create(gateway.cancelKeys().tag(), gateway::cancelHere),
                         leases.gateway() + "-cancels",
+                        Props.empty()),
+                system.systemActorOf(
+                        ClientService.create(new GatewayClients(gateway)),
+                        leases.gateway() + "-clients",
                         Props.empty()),
                 system.scheduler()
                         .scheduleWithFixedDelay(
@@ -67,5 +74,6 @@ record ClusterLink(
     void close() {
         reload.cancel();
         cancels.tell(CancelRelay.Stop.INSTANCE);
+        clients.tell(ClientService.Stop.INSTANCE);
     }
 }

@@ -29,6 +29,9 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
 
     private static final String TOO_MANY_CONNECTIONS = "53300";
 
+    /** A connection that finds its next client within this time saves the query that clears the last one's name. */
+    private static final int CLEAR_NAMES_AFTER_MILLIS = 20;
+
     private final PoolContext context;
     private final Set<PooledSession> sessions;
     private final OtherPools otherPools;
@@ -47,6 +50,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
     private boolean serving;
 
     private boolean serveAgain;
+
+    private boolean clearingScheduled;
 
     /** @param sessions a read-only view of the pool's sessions */
     ConnectionDispatcher(
@@ -87,7 +92,8 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         boolean mustWait = !lease.isHeld()
                 || freeze.holdsTransactions()
                 || listenersGoFirst()
-                || waiting.sizeOf(session.status().role()) > 0
+                || (waiting.sizeOf(session.status().role()) > 0
+                        && !session.status().hasReservation())
                 || slowStartFull();
         return mustWait ? null : connections.takeIdle(session.status());
     }
@@ -147,7 +153,10 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
         }
         ServerConnection server = connections.takeIdle(status);
         if (server == null) {
-            opener.grow(status, lease.current());
+            // A reserved connection is away only while a cancel request is delivered.
+            if (!status.hasReservation()) {
+                opener.grow(status, lease.current());
+            }
             return false;
         }
         waiting.served(session);
@@ -191,6 +200,9 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
             return;
         }
         connections.addIdle(server);
+        if (server.hasStaleName()) {
+            clearStaleNamesSoon();
+        }
         freeze.reportDraining();
         serve();
     }
@@ -208,6 +220,43 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
                 giveBack(server);
             }
         });
+    }
+
+    /** Sees to it that pg_stat_activity does not go on showing the application_name of this session. */
+    void sessionLeft(PooledSession session) {
+        for (ServerConnection server : connections) {
+            if (server.sessionLeft(session.number())) {
+                clearStaleNamesSoon();
+            }
+        }
+    }
+
+    private void clearStaleNamesSoon() {
+        if (!clearingScheduled) {
+            clearingScheduled = true;
+            context.loop().schedule(this::clearStaleNames, CLEAR_NAMES_AFTER_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void clearStaleNames() {
+        clearingScheduled = false;
+        for (ServerConnection server : connections.takeAllIdle(ServerConnection::hasStaleName)) {
+            server.clearName(result -> {
+                if (result.failed()) {
+                    drop(server);
+                } else {
+                    giveBack(server);
+                }
+            });
+        }
+    }
+
+    /** A reserved connection does not time out while the pool has room. */
+    void closeUnusedConnections(long nowNanos) {
+        Lease held = lease.current();
+        boolean room = held != null && connections.size() < held.serverConnections();
+        connections.dropIdleIf(server ->
+                server.idleLongerThan(context.limits().serverIdle(), nowNanos) && !(room && server.isReserved()));
     }
 
     /** Closes a connection with a Terminate message, and uses the room for waiting sessions. */
@@ -281,12 +330,27 @@ final class ConnectionDispatcher implements ServerConnection.Listener {
                 context.shared().values().forgetWelcomes();
             }
             List<PooledSession> failed = owner != null ? List.of(owner) : waiting.sharing(server.role());
-            failed.forEach(session -> session.fail(error));
+            SqlError told = explained(error);
+            failed.forEach(session -> session.fail(told));
         }
         if (!waiting.isEmpty() && lease.isHeld()) {
             // Another role may wait for the room that this connection took.
             serve();
         }
+    }
+
+    /**
+     * A server admits the Gateway only under the present name of its database. A session can have an earlier name,
+     * because idle sessions do not prevent the rename of a sleeping database.
+     */
+    private SqlError explained(SqlError refusal) {
+        if (!refusal.sqlState().equals("28000") || !refusal.message().startsWith("pg_hba.conf rejects")) {
+            return refusal;
+        }
+        return new SqlError(
+                "3D000",
+                "terminating connection because database \"" + context.login().get("database") + "\" was renamed",
+                "Connect again with its new name.");
     }
 
     /** Consumers have a limit of their own in the server. Reaching it must not delay the pool's other sessions. */

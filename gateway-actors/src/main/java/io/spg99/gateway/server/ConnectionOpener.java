@@ -104,8 +104,8 @@ final class ConnectionOpener {
         for (ServerConnection server : connections.of(role)) {
             if (server.generation() == lease.generation()) {
                 PooledSession user = server.session();
-                connecting += server.connected() ? 0 : 1;
-                shared += user != null && user.status().pinned() ? 0 : 1;
+                connecting += server.connected() && !server.isClearingName() ? 0 : 1;
+                shared += server.isReserved() || (user != null && user.status().pinned()) ? 0 : 1;
             }
         }
         int limit = lease.serverConnections();
@@ -113,9 +113,13 @@ final class ConnectionOpener {
         int share = database.share(context.limits().size());
         // PostgreSQL counts concurrent logins towards a CONNECTION LIMIT, and may then refuse them all.
         int wanted = (refused.contains(role) ? 1 : waiting.sizeOf(role)) - connecting;
-        if (wanted > 0 && (shared >= share || !hasRoom(role, limit)) && connections.dropLongestIdleOf(role)) {
+        if (wanted > 0 && (shared >= share || !hasRoom(role, limit))) {
             // The first session can use none of its role's free connections, so one of them is replaced.
-            shared--;
+            if (connections.dropFirstIdle(free -> free.role().sharesWith(role) && !free.isReserved())) {
+                shared--;
+            } else if (!hasRoom(role, limit) && (shared < share || (overdue && connecting == 0))) {
+                connections.dropLongestIdleOf(role);
+            }
         }
         while (wanted > 0 && (shared < share || (overdue && connecting == 0)) && takeRoom(first, limit)) {
             open(lease, role, null, false);
@@ -237,6 +241,7 @@ final class ConnectionOpener {
     void serverFull(SqlError error) {
         LOG.warn("database {}: the server has reached its connection limit, {}", context.databaseId(), error.message());
         noRoom = error;
+        connections.dropIdleIf(ServerConnection::isReserved);
         noConnectsBeforeNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     }
 

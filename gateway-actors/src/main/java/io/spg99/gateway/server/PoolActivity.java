@@ -34,7 +34,7 @@ final class PoolActivity {
     }
 
     void joined(SessionStatus session) {
-        markActive();
+        markActive(session);
         if (session.counted()) {
             counted++;
             report();
@@ -50,12 +50,24 @@ final class PoolActivity {
     }
 
     /** A client has asked for something. */
-    void markActive() {
+    void markActive(SessionStatus session) {
         activeSinceTick = true;
+        noteRequest(session);
         if (quiet) {
             quiet = false;
             allowingSleep = 0;
             report();
+        }
+    }
+
+    private void noteRequest(SessionStatus session) {
+        long now = System.currentTimeMillis();
+        // The clock may have been set back.
+        if (Math.abs(now - session.connection().lastRequestMillis) >= RecentRequests.RESOLUTION_MILLIS) {
+            session.connection().lastRequestMillis = now;
+            if (session.counted()) {
+                context.gateway().pools().recentRequests().add(context.databaseId(), session.origin(), now);
+            }
         }
     }
 

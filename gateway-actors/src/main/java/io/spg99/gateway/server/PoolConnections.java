@@ -1,13 +1,14 @@
 package io.spg99.gateway.server;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -82,6 +83,7 @@ final class PoolConnections implements Iterable<ServerConnection> {
         groups.computeIfPresent(
                 server.role().group(), (group, own) -> own.remove(server) && own.isEmpty() ? null : own);
         database.counts().closed(server.role());
+        server.endReservation();
         idle.remove(server);
         return true;
     }
@@ -93,9 +95,11 @@ final class PoolConnections implements Iterable<ServerConnection> {
         idle.addLast(server);
     }
 
-    /** The free connections, the longest idle first. */
+    /** The free connections in the order in which they may be closed: the longest idle first, and reserved ones last. */
     List<ServerConnection> idle() {
-        return List.copyOf(idle);
+        return idle.stream()
+                .sorted(Comparator.comparing(ServerConnection::isReserved))
+                .toList();
     }
 
     /** Takes the free connection that suits the session best, and among equals the one used last. */
@@ -119,6 +123,12 @@ final class PoolConnections implements Iterable<ServerConnection> {
             idle.remove(best);
         }
         return best;
+    }
+
+    List<ServerConnection> takeAllIdle(Predicate<ServerConnection> which) {
+        List<ServerConnection> taken = idle.stream().filter(which).toList();
+        idle.removeIf(which);
+        return taken;
     }
 
     // ---- closing
@@ -145,28 +155,22 @@ final class PoolConnections implements Iterable<ServerConnection> {
 
     /** @return false if no connection is free */
     boolean dropLongestIdle() {
-        ServerConnection free = idle.peekFirst();
-        if (free != null) {
-            drop(free);
-        }
-        return free != null;
+        return dropFirstIdle(free -> true);
     }
 
     /** @return false if no connection of this role is free */
     boolean dropLongestIdleOf(ClientRole role) {
-        for (ServerConnection free : idle) {
-            if (free.role().sharesWith(role)) {
-                drop(free);
-                return true;
-            }
-        }
-        return false;
+        return dropFirstIdle(free -> free.role().sharesWith(role));
     }
 
-    void dropIdleLongerThan(Duration limit, long nowNanos) {
-        while (!idle.isEmpty() && idle.getFirst().idleLongerThan(limit, nowNanos)) {
-            drop(idle.getFirst());
+    /** @return false if no free connection matches */
+    boolean dropFirstIdle(Predicate<ServerConnection> which) {
+        if (idle.isEmpty()) {
+            return false;
         }
+        Optional<ServerConnection> first = idle().stream().filter(which).findFirst();
+        first.ifPresent(this::drop);
+        return first.isPresent();
     }
 
     void dropIdle() {

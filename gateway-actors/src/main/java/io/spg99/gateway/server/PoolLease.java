@@ -80,6 +80,11 @@ final class PoolLease {
         boolean onlyIfAwake = !waiting.wakesDatabase();
         if (state == State.NONE || (state == State.REQUESTED_IF_AWAKE && !onlyIfAwake)) {
             becomeRequested(onlyIfAwake);
+            // Not through the context, because a read session that waits for a replica wakes the writer too.
+            waiting.firstWaker()
+                    .ifPresent(client -> context.gateway()
+                            .registry()
+                            .tell(new GatewayRegistry.Waiting(context.databaseId(), client)));
             long waited = waiting.longestWaitNanos();
             Instant since = Instant.now().minusNanos(waited);
             context.tell(

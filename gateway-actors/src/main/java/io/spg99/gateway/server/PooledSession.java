@@ -13,6 +13,9 @@ interface PooledSession {
 
     SessionStatus status();
 
+    /** Identifies the session to the server connections that it has used. */
+    long number();
+
     // ---- while it waits
 
     /** Gives the session a server connection. A session that no longer waits gives it back. */
@@ -53,6 +56,9 @@ interface PooledSession {
     void endIfIdleInTransaction(long nowNanos, Duration limit);
 
     void databaseDeleted();
+
+    /** Ends the session and its running statement, as {@code pg_terminate_backend} does. */
+    void terminate();
 
     /** Ends the session because the Gateway stops, or an administrator has asked for it. */
     void shutdown();

@@ -10,6 +10,7 @@ import io.spg99.gateway.session.ClientStatement;
 import io.spg99.gateway.session.LoginReport;
 import io.spg99.gateway.session.ServerSession;
 import io.spg99.gateway.session.ServerStatement;
+import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.StatementCopy;
 import io.spg99.gateway.wire.BackendLogin;
 import io.spg99.gateway.wire.ClientMessages;
@@ -116,6 +117,17 @@ final class ServerConnection implements BackendConnection.Listener {
     private long lastUser;
     /** The values of currval and lastval in the backend belong to the current session. */
     private boolean ownSequences;
+
+    /** How often the backend's clients have called pg_backend_pid. */
+    private long processIdReads;
+
+    /** The session that knows the backend's process ID. No other session may use the connection. */
+    private @Nullable SessionState reservedFor;
+
+    /** The backend may show the application_name of a session that has left the pool. */
+    private boolean staleName;
+
+    private boolean clearingName;
 
     private ServerConnection(PoolContext pool, Listener listener, ClientRole role, @Nullable PooledSession owner) {
         this.role = role;
@@ -236,6 +248,48 @@ final class ServerConnection implements BackendConnection.Listener {
                 Optional.of(role.name()));
     }
 
+    // ---- which client the backend stands for
+
+    boolean isReserved() {
+        return reservedFor != null;
+    }
+
+    private void reserveFor(SessionState user) {
+        reservedFor = user;
+        user.setReserved(this);
+    }
+
+    void endReservation() {
+        if (reservedFor != null) {
+            reservedFor.setReserved(null);
+            reservedFor = null;
+        }
+    }
+
+    /** @return whether the backend now shows the application_name of a session that has left */
+    boolean sessionLeft(long sessionNumber) {
+        staleName |= lastUser == sessionNumber
+                && state.settings().get(Settings.APPLICATION_NAME).isPresent();
+        return staleName;
+    }
+
+    boolean hasStaleName() {
+        return staleName;
+    }
+
+    boolean isClearingName() {
+        return clearingName;
+    }
+
+    void clearName(Consumer<InternalQuery.Result> whenDone) {
+        staleName = false;
+        clearingName = true;
+        run("SELECT " + Settings.NONE.restored(Settings.APPLICATION_NAME).call(), result -> {
+            clearingName = false;
+            whenDone.accept(result);
+        });
+    }
+
     // ---- age
 
     void markOutdated() {
@@ -243,7 +297,7 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     boolean isExpired(Duration lifetime) {
-        return outdated || System.nanoTime() - openedNanos > lifetime.toNanos();
+        return outdated || (!isReserved() && System.nanoTime() - openedNanos > lifetime.toNanos());
     }
 
     boolean connectedLongerThan(Duration limit, long nowNanos) {
@@ -277,6 +331,7 @@ final class ServerConnection implements BackendConnection.Listener {
         ownSequences = lastUser == sessionNumber;
         boolean afterAnother = lastUser != 0 && lastUser != sessionNumber;
         lastUser = sessionNumber;
+        staleName = false;
         return afterAnother;
     }
 
@@ -397,6 +452,11 @@ final class ServerConnection implements BackendConnection.Listener {
     }
 
     private void onReport(String text) {
+        long reads = BackendReport.processIdReads(text);
+        if (reads != processIdReads && session != null && owner == null) {
+            reserveFor(session.status().state());
+        }
+        processIdReads = reads;
         Optional<BackendReport> before = state.report();
         BackendReport.parse(text).ifPresent(next -> {
             state.reported(next, pool.shared().values().only(next.settings()));

@@ -173,6 +173,7 @@ final class ServerPool implements LeaseHolder {
         if (session.status().dedicated()) {
             connections.dropIf(server -> session.equals(server.owner()));
         }
+        dispatcher.sessionLeft(session);
         activity.left(session.status());
         if (sessions.isEmpty()) {
             long after = context.limits().linger().toMillis();
@@ -323,7 +324,7 @@ final class ServerPool implements LeaseHolder {
         dispatcher.expireWaits(nowNanos);
         dispatcher.limits().onTick(nowNanos);
         endIdleTransactions(nowNanos);
-        connections.dropIdleLongerThan(context.limits().serverIdle(), nowNanos);
+        dispatcher.closeUnusedConnections(nowNanos);
         dispatcher.serve();
     }
 

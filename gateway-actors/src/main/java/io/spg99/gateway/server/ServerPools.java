@@ -24,6 +24,8 @@ final class ServerPools {
     private final Map<String, DatabasePools> pools = new ConcurrentHashMap<>();
 
     private final Map<String, ReadRouter> routers = new ConcurrentHashMap<>();
+
+    private final RecentRequests recentRequests = new RecentRequests();
     /** Since somebody last took it; pools add to it every now and then. */
     private final Map<String, Traffic> traffic = new ConcurrentHashMap<>();
 
@@ -81,6 +83,10 @@ final class ServerPools {
     /** Forgets the database's router and returns true, unless that router has a client. */
     boolean removeUnusedRouter(String databaseId) {
         return routers.computeIfPresent(databaseId, (id, router) -> router.hasClients() ? router : null) == null;
+    }
+
+    RecentRequests recentRequests() {
+        return recentRequests;
     }
 
     /** The bytes that count against the budgets for sessions. */

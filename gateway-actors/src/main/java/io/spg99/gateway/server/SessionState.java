@@ -64,6 +64,10 @@ final class SessionState {
 
     private Phase phase = Phase.JOINING;
     private @Nullable ServerConnection server;
+
+    /** The connection whose process ID the client has asked for. No other session gets it, but the pool may close it. */
+    private @Nullable ServerConnection reserved;
+
     /** When the last wait for a server connection began. A new session's first wait includes the time of joining. */
     private long waitingSinceNanos = System.nanoTime();
 
@@ -111,6 +115,16 @@ final class SessionState {
     @Nullable
     ServerConnection server() {
         return server;
+    }
+
+    @Nullable
+    ServerConnection reserved() {
+        return reserved;
+    }
+
+    /** Only {@link ServerConnection} calls this, so that both sides agree. */
+    void setReserved(@Nullable ServerConnection connection) {
+        reserved = connection;
     }
 
     void attach(ServerConnection assigned) {

@@ -1,10 +1,12 @@
 package io.spg99.gateway.server;
 
 import io.netty.handler.ssl.SslHandler;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.console.PoolLook;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
 import io.spg99.gateway.session.PinReason;
+import io.spg99.gateway.session.Settings;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Optional;
@@ -47,11 +49,24 @@ record SessionStatus(
         return replicates() || !UNCOUNTED.contains(parameters.getOrDefault("application_name", ""));
     }
 
+    /** The name is the one that the session has now, which a SET may have changed. */
+    ClientOrigin origin() {
+        ServerConnection server = state.server();
+        Optional<String> name = dedicated && server != null
+                ? Optional.ofNullable(server.reported().get(Settings.APPLICATION_NAME))
+                : carried.settings().get(Settings.APPLICATION_NAME);
+        String address = connection.remote instanceof InetSocketAddress from ? from.getHostString() : "";
+        return new ClientOrigin(role.name(), address, name.orElse(""));
+    }
+
     // ---- server connections
 
     /** How well a free server connection suits a session, from worst to best. */
     enum Fit {
-        /** It belongs to another role, or the session would notice what other sessions have left there. */
+        /**
+         * It belongs to another role, a reservation excludes it, or the session would notice what other sessions have left
+         * there.
+         */
         UNUSABLE,
         /** Settings or statements must be restored, which takes round trips. */
         NEEDS_RESTORE,
@@ -59,7 +74,15 @@ record SessionStatus(
         EXACT
     }
 
+    /** Whether the session uses only the connection whose process ID it has asked for. */
+    boolean hasReservation() {
+        return state.reserved() != null;
+    }
+
     Fit fit(ServerConnection server) {
+        if (hasReservation() || server.isReserved()) {
+            return state.reserved() == server ? Fit.EXACT : Fit.UNUSABLE;
+        }
         if (!server.role().name().equals(role.name()) || !carried.suits(server.state())) {
             return Fit.UNUSABLE;
         }

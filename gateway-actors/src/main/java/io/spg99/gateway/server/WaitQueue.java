@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -134,6 +136,15 @@ final class WaitQueue {
     /** Whether a sleeping database must wake for any of these sessions. */
     boolean wakesDatabase() {
         return waiting.stream().anyMatch(session -> session.status().wakesDatabase());
+    }
+
+    /** Returns the first of the sessions for which a sleeping database must wake. */
+    Optional<ClientOrigin> firstWaker() {
+        return waiting.stream()
+                .map(PooledSession::status)
+                .filter(SessionStatus::wakesDatabase)
+                .findFirst()
+                .map(SessionStatus::origin);
     }
 
     long longestWaitNanos() {

@@ -3,6 +3,7 @@ package io.spg99.gateway.session;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -50,6 +51,13 @@ public record BackendReport(
 
     private static final String VERSION = "1 ";
     private static final Pattern NUMBER = Pattern.compile("([a-z]+)=([0-9]+)");
+    private static final Pattern PROCESS_ID_READS = Pattern.compile(VERSION + "(?:[a-z]+=[0-9]+ )*?pid=([0-9]{1,18}) ");
+
+    /** Returns how often the backend's clients have called {@code pg_backend_pid}. An older library reports zero. */
+    public static long processIdReads(String text) {
+        Matcher count = PROCESS_ID_READS.matcher(text);
+        return count.lookingAt() ? Long.parseLong(count.group(1)) : 0;
+    }
 
     /** Empty if it is of another version, or damaged. */
     public static Optional<BackendReport> parse(String text) {

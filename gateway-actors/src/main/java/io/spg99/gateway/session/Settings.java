@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -31,6 +32,8 @@ public final class Settings {
 
     /** Setting this parameter waits until a replica has replayed the WAL up to its value. */
     public static final String MIN_LSN = "spg99.min_lsn";
+
+    public static final String APPLICATION_NAME = "application_name";
 
     private static final String ROLE = "role";
 
@@ -108,6 +111,10 @@ public final class Settings {
     String minLsnStatement() {
         String value = values.get(MIN_LSN);
         return value == null ? "RESET " + MIN_LSN : "SET " + MIN_LSN + " = " + literal(value);
+    }
+
+    public Optional<String> get(String name) {
+        return Optional.ofNullable(values.get(name));
     }
 
     boolean has(String name) {

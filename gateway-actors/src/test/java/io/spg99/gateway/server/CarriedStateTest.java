@@ -239,10 +239,10 @@ class CarriedStateTest extends TwoServerConnections {
     @Test
     void givenClientsThatAskOnceAndLeave_thenTheyShareServerConnections() throws Exception {
         Connection stays = connect();
-        Set<String> backends = new HashSet<>(Set.of(String.valueOf(query(stays, "SELECT pg_backend_pid()"))));
+        Set<String> backends = new HashSet<>(Set.of(String.valueOf(query(stays, ProcessIdTest.PEEK))));
         for (int i = 0; i < 20; i++) {
             try (Connection client = gateway.connect()) {
-                backends.add(query(client, "SELECT pg_backend_pid() + 0 * " + i));
+                backends.add(query(client, ProcessIdTest.PEEK + " AND 0 <= " + i));
             }
         }
         assertTrue(backends.size() <= 2, () -> "server connections: " + backends);

@@ -1,5 +1,6 @@
 package io.spg99.gateway.server;
 
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** All databases of a test: awake, asleep or refusing, as the test says; remembers what it was told. */
@@ -18,6 +20,9 @@ final class FakeDatabases implements DatabaseLeases {
 
     /** No lease expires here. This only makes the Gateway renew every second, which tests wait for. */
     static final Duration TTL = Duration.ofSeconds(3);
+
+    /** The clients that were named as waiting. */
+    final List<ClientOrigin> named = new CopyOnWriteArrayList<>();
 
     private final int writerPort;
     private final List<LeaseCommand> told = new ArrayList<>();
@@ -43,6 +48,11 @@ final class FakeDatabases implements DatabaseLeases {
             waiting.add(acquire.replyTo());
             answer.ifPresent(acquire.replyTo()::tell);
         }
+    }
+
+    @Override
+    public void nameWaiting(String databaseId, ClientOrigin client) {
+        named.add(client);
     }
 
     @Override

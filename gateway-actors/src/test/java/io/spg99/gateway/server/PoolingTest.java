@@ -105,10 +105,10 @@ class PoolingTest {
             Connection keeps = connect();
             Connection shares = connectWith("options", "-c spg99.pool_mode=transaction");
             String backend = query(keeps, "SELECT pg_backend_pid()");
-            assertNotEquals(backend, query(shares, "SELECT pg_backend_pid()"));
+            assertNotEquals(backend, query(shares, ProcessIdTest.PEEK));
             assertEquals(backend, query(keeps, "SELECT pg_backend_pid()"));
             gateway.poolMode = PoolMode.TRANSACTION;
-            assertEquals(query(shares, "SELECT pg_backend_pid()"), query(connect(), "SELECT pg_backend_pid()"));
+            assertEquals(query(shares, ProcessIdTest.PEEK), query(connect(), ProcessIdTest.PEEK));
         } finally {
             gateway.poolMode = PoolMode.TRANSACTION;
         }

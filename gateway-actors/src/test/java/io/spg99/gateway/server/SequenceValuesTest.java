@@ -116,16 +116,16 @@ class SequenceValuesTest extends TwoServerConnections {
     void givenAnInsert_whenAnotherClientTakesItsServerConnection_thenLastvalWorksTheFirstTime() throws Exception {
         Connection client = connectWith();
         execute(client, "CREATE TABLE first_time (id serial)");
-        String backend = query(client, "INSERT INTO first_time DEFAULT VALUES RETURNING pg_backend_pid()");
+        String backend = query(client, "INSERT INTO first_time DEFAULT VALUES RETURNING (" + ProcessIdTest.PEEK + ")");
         // Two others take both server connections, and the one that has not got the client's gives it back.
         List<Connection> others = List.of(connectWith(), connectWith());
         for (Connection other : others) {
             execute(other, "BEGIN; INSERT INTO first_time DEFAULT VALUES");
         }
-        boolean firstHasIt = backend.equals(query(others.getFirst(), "SELECT pg_backend_pid()"));
+        boolean firstHasIt = backend.equals(query(others.getFirst(), ProcessIdTest.PEEK));
         execute(firstHasIt ? others.getLast() : others.getFirst(), "COMMIT");
 
-        assertNotEquals(backend, query(client, "SELECT pg_backend_pid()"));
+        assertNotEquals(backend, query(client, ProcessIdTest.PEEK));
         assertEquals("1", query(client, "SELECT lastval()"));
         assertEquals("2", query(others.getFirst(), "SELECT lastval()"));
     }

@@ -125,6 +125,7 @@ record CommandRouter(
                         reserved.replyTo().ifPresent(replyTo -> actor.answer(replyTo, new DatabaseReply.NotFound())));
             case FromGateway lease -> runNow(() -> ClientDemand.onLeaseWithoutDatabase(lease.command()));
             case FromReaders readers -> runNow(() -> readers.demand().replyTo().tell(ReplicaRoutes.NONE));
+            case Database.ClientWaits waits -> effects.none();
             case Move move -> runNow(() -> move.replyTo().tell(new Movable(actor.id(), move.generation())));
             case Leave leave -> effects.stop();
             case Recovered signal -> onRecoveredWithoutDatabase();
@@ -183,6 +184,7 @@ record CommandRouter(
                     parts.replicas.onDemand(database, readers.demand());
                     parts.fullNode.reportUse(database);
                 });
+            case Database.ClientWaits waits -> runNow(() -> parts.demand.onClientWaits(database, waits.client()));
             case Move move -> runNow(() -> parts.moving.onMove(database, move));
             case Leave leave -> onLeave(database);
             case Recovered signal -> onRecovered(database);

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.lifecycle.LifecycleMessage;
@@ -84,7 +85,8 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, JournalChoice.ENTITY_TYPE);
 
-    public sealed interface Command permits Request, FromGateway, FromReaders, Move, Leave, InternalMessage {}
+    public sealed interface Command
+            permits Request, FromGateway, FromReaders, ClientWaits, Move, Leave, InternalMessage {}
 
     /** A command that is sent once and gets exactly one answer, even if the actor stops or restarts first. */
     public sealed interface Request extends Command {
@@ -210,6 +212,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     /** A Gateway's report of its read sessions. */
     public record FromReaders(ReplicaDemand demand) implements Command, LifecycleMessage {}
+
+    /** Names the client for the event of the wake that may follow. */
+    public record ClientWaits(ClientOrigin client) implements Command, LifecycleMessage {}
 
     /**
      * Prepares the database to leave the sender's node. The sender repeats this for as long as it wants the move.

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.ReplicaDemand;
@@ -39,8 +40,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** Role of the nodes on which Database actors run. */
     public static final String ROLE = "compute";
 
+    /** The role of the nodes that can read {@link Database.ClientWaits}. Older programs ignore it. */
+    public static final String NAMES_CLIENTS = "names-waiting-clients";
+
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
+    private final Cluster cluster;
     private final ClusterSharding sharding;
     private final Scheduler scheduler;
     /** As others reach this node. */
@@ -50,9 +55,10 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     private final Duration askTimeout;
 
     private ShardedDatabases(ActorSystem<?> system) {
+        this.cluster = Cluster.get(system);
         this.sharding = ClusterSharding.get(system);
         this.scheduler = system.scheduler();
-        this.host = Cluster.get(system).selfMember().address().getHost();
+        this.host = cluster.selfMember().address().getHost();
         this.createTimeout = system.settings().config().getDuration("spg99.lifecycle.create-timeout");
         this.askTimeout = system.settings().config().getDuration("spg99.lifecycle.ask-timeout");
     }
@@ -107,6 +113,13 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public void tell(String databaseId, LeaseCommand command) {
         sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.FromGateway(command));
+    }
+
+    @Override
+    public void nameWaiting(String databaseId, ClientOrigin client) {
+        if (cluster.state().members().forall(member -> !member.hasRole(ROLE) || member.hasRole(NAMES_CLIENTS))) {
+            sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.ClientWaits(client));
+        }
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.lease.WriterLocation;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -656,6 +658,22 @@ class DatabaseTest {
                 kinds(world.written()).stream()
                         .filter("DatabaseRenamed"::equals)
                         .count());
+    }
+
+    @Test
+    void givenANamedClient_whenItWakesTheDatabase_thenTheEventNamesIt() {
+        world.create();
+        world.database.tell(new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "cron")));
+
+        world.wake(2);
+
+        Awaitility.await()
+                .untilAsserted(() -> assertEquals(
+                        List.of("a client is waiting: role \"web\" from 10.0.0.7, application_name \"cron\""),
+                        world.catalog.changes.stream()
+                                .filter(change -> change.to().equals("booting"))
+                                .map(DatabaseChange::reason)
+                                .toList()));
     }
 
     @Test

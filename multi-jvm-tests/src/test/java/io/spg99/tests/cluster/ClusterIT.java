@@ -407,6 +407,28 @@ class ClusterIT {
         }
     }
 
+    @Test
+    @Order(4)
+    void whenClientsUseBothGateways_thenAControlNodeListsAndEndsThem() throws SQLException {
+        String path = "/v2/tenants/bank/dbs/postgres/clients";
+        try (Connection first = connect("postgres", MachineCluster.GATEWAY);
+                Connection second = connect("postgres", MachineCluster.ALL)) {
+            JsonNode listed = Awaitility.await("both clients")
+                    .atMost(Limits.HANG)
+                    .until(
+                            () -> cluster.api(1).get(path).body(),
+                            page -> page.path("total").asInt() == 2
+                                    && page.path("missing_gateways").asInt() == 0);
+
+            for (String id : listed.path("items").findValuesAsText("id")) {
+                assertEquals(204, cluster.api(2).delete(path + "/" + id).status());
+            }
+
+            assertThrows(SQLException.class, () -> FirstColumn.number(first, "SELECT 1"));
+            assertThrows(SQLException.class, () -> FirstColumn.number(second, "SELECT 1"));
+        }
+    }
+
     private Connection connect(String database, int gateway) throws SQLException {
         return DriverManager.getConnection(
                 cluster.jdbcUrl(database, gateway),

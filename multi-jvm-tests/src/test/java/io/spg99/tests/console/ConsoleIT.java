@@ -364,6 +364,26 @@ class ConsoleIT {
                 .until(() -> api.get("/v2/tenants/new$comer").status() == 404);
     }
 
+    @Test
+    void givenAClientWithALock_thenThePageNamesItAndEndsIt() throws SQLException {
+        login(api);
+        String markup = "<img src=x onerror=document.title=0>";
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute("SET application_name = '" + markup + "'; SELECT pg_advisory_lock(1)");
+            page("#/databases/demo/app");
+            browser.see(".awake p", "A client holds an advisory lock. " + markup);
+            browser.click(".tabs a", "Clients");
+            browser.see("td.name", markup);
+            browser.click("td button", "End session");
+            browser.click("dialog button", "End session");
+            browser.see("main", "No client is connected.");
+            assertThrows(SQLException.class, () -> statement.execute("SELECT 1"));
+        }
+        assertEquals("SPG99", browser.run("return document.title").asText());
+        assertEquals(List.of(), browser.complaints());
+    }
+
     /** The line comes by itself, is no markup, and is there when the server that said it is gone. */
     @Test
     void givenAnOpenLog_whenAClientCausesAnError_thenItIsThereAndStays() throws SQLException {

@@ -124,6 +124,11 @@ public final class BackendStream {
         return status;
     }
 
+    /** The client has got the ReadyForQuery of its login by another way than this stream. */
+    public void loggedIn() {
+        status = Protocol.STATUS_IDLE;
+    }
+
     /** Nothing of a message is under way: the next byte begins one. */
     public boolean atBoundary() {
         return remaining == 0 && held == null;

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.usage;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -32,6 +33,9 @@ public final class ClientDemand {
 
     /** Since when a client has been waiting for the current wake, as its Gateway reports it. */
     private Optional<Instant> wantedSince = Optional.empty();
+
+    /** The last client that has asked for a writer while none was running or starting. */
+    private Optional<ClientOrigin> waitingClient = Optional.empty();
 
     /** A writer was wanted at a time when none could be started. */
     private boolean wakeDeferred;
@@ -78,6 +82,18 @@ public final class ClientDemand {
             case LeaseCommand.Draining draining -> pools.tell(new PoolsCommand.FromGateway(draining));
             case LeaseCommand.Release release -> pools.tell(new PoolsCommand.FromGateway(release));
         }
+    }
+
+    public void onClientWaits(Existing database, ClientOrigin client) {
+        if (database.lifecycle() != Lifecycle.READY && database.lifecycle() != Lifecycle.BOOTING) {
+            waitingClient = Optional.of(client);
+        }
+    }
+
+    /** Returns the reason for a wake that no request of the API has caused. */
+    public String whyWake() {
+        return "a client is waiting"
+                + waitingClient.map(client -> ": " + client.describe()).orElse("");
     }
 
     public static void onLeaseWithoutDatabase(LeaseCommand command) {
@@ -213,6 +229,7 @@ public final class ClientDemand {
 
     public void clearDeferredWake() {
         wakeDeferred = false;
+        waitingClient = Optional.empty();
     }
 
     public boolean isWakeDeferred() {

@@ -101,7 +101,7 @@ public record Waking(
             demand.deferWake();
             return Step.act(() -> actor.timers().start(Timer.RETRY, backOff.get()));
         }
-        return boot.start(database, "a client is waiting");
+        return boot.start(database, demand.whyWake());
     }
 
     /** The back-off after a short-lived writer is over. */

@@ -1,0 +1,153 @@
+// The tab Clients, and the reasons why a database is awake. Neither wakes the database.
+
+import { html, nothing } from 'lit-html';
+import { get, pathOf, remove } from './api.js';
+import { isLost } from './contact.js';
+import { ago, count, moment } from './format.js';
+import { poll } from './polling.js';
+import { may } from './rights.js';
+import { ask, failedView, listView, loadingView, say, update } from './ui.js';
+import { hasText, t } from './words.js';
+import './words-clients.js';
+
+/** @typedef {import('./types.js').AwakeCause} AwakeCause */
+
+/**
+ * @typedef {object} Client
+ * @property {string} id
+ * @property {string} role
+ * @property {string} address
+ * @property {string} application_name
+ * @property {string} state
+ * @property {string} pool_mode
+ * @property {string[]} pinned
+ * @property {string} connected_at
+ * @property {string} last_request_at
+ */
+
+const REFRESH_MS = 5000;
+
+const LIMIT = 100;
+
+const HEADINGS = ['client_application', 'client_role', 'client_address', 'state', 'client_connected', 'client_last_request', 'actions'];
+
+/** @param {string} time */
+function timeView(time) {
+  return html`<time datetime=${time} title=${moment(time)}>${ago(time)}</time>`;
+}
+
+/** @param {{role?: string, address?: string, application_name?: string}} client */
+function originView({ role, address, application_name }) {
+  return html`<b>${application_name || t('client_unnamed')}</b> · <code>${role}</code> · ${address}`;
+}
+
+/** @param {AwakeCause} cause */
+function causeText({ reason, interval_seconds: seconds }) {
+  if (seconds) {
+    return seconds === 1 ? t('awake_continuous') : t('awake_repeats', { seconds: count(seconds) });
+  }
+  return hasText(`awake_${reason}`) ? t(`awake_${reason}`) : t('awake_pinned', { reason });
+}
+
+/** @param {AwakeCause[]} [causes] */
+export function awakeView(causes) {
+  if (!causes?.length || isLost()) {
+    return nothing;
+  }
+  return html`<section class="card awake">
+    <h2>${t('awake_because')}</h2>
+    ${causes.map((cause) => html`<p>${causeText(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : nothing}</p>`)}
+  </section>`;
+}
+
+export class ClientsPage {
+  /** @param {import('./types.js').Host} host */
+  constructor(host) {
+    this.host = host;
+    this.path = `${pathOf(host)}/clients`;
+    /** The page begins after the client with this ID. */
+    this.after = '';
+    /** @type {{items: Client[], total: number, missing_gateways: number} | undefined} */
+    this.page = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.asked = 0;
+  }
+
+  open() {
+    this.stop = poll(() => this.load(), REFRESH_MS);
+  }
+
+  close() {
+    this.stop?.();
+  }
+
+  async load() {
+    const mine = ++this.asked;
+    try {
+      const page = await get(`${this.path}?limit=${LIMIT}&after=${this.after}`);
+      this.page = mine === this.asked ? page : this.page;
+      this.problem = undefined;
+    } catch (error) {
+      this.problem = error;
+    }
+    update();
+  }
+
+  /** @param {string} after */
+  turnTo(after) {
+    this.after = after;
+    this.load();
+  }
+
+  /** @param {Client} client */
+  askToEnd(client) {
+    ask({
+      title: t('end_client_title'),
+      action: t('end_client'),
+      dangerous: true,
+      view: () => html`<p>${originView(client)}</p><p>${t('end_client_hint')}</p>`,
+      work: async () => {
+        await remove(`${this.path}/${client.id}`);
+        say(t('client_ended'));
+        this.load();
+        this.host.load();
+      },
+    });
+  }
+
+  /** @param {Client} client */
+  row(client) {
+    const tags = client.pool_mode === 'session' ? [t('client_session_mode'), ...client.pinned] : client.pinned;
+    return [
+      client.application_name || html`<span class="hint">${t('client_unnamed')}</span>`,
+      client.role,
+      client.address,
+      html`${t(`client_${client.state}`)} ${tags.map((tag) => html`<span class="tag">${tag}</span> `)}`,
+      timeView(client.connected_at),
+      timeView(client.last_request_at),
+      may('can_scale') ? html`<button class="quiet small bad" @click=${() => this.askToEnd(client)}>${t('end_client')}</button>` : nothing,
+    ];
+  }
+
+  view() {
+    if (!this.page || this.problem) {
+      return this.problem ? failedView(this.problem, () => this.load()) : loadingView();
+    }
+    const { items, total, missing_gateways } = this.page;
+    const rows = items.map((client) => this.row(client));
+    return html`${awakeView(this.host.database?.awake_because)}
+      ${missing_gateways ? html`<p class="problem">${t('clients_missing')}</p>` : nothing}
+      ${total ? listView(HEADINGS, rows) : html`<section class="card"><p class="hint">${t('clients_none')}</p></section>`}
+      ${this.after || items.length < total ? this.pagesView(items, total) : nothing}`;
+  }
+
+  /** @param {Client[]} items @param {number} total */
+  pagesView(items, total) {
+    return html`<p class="hint">
+      ${t('clients_shown', { shown: count(items.length), total: count(total) })}
+      <button class="quiet small" ?disabled=${!this.after} @click=${() => this.turnTo('')}>${t('clients_first')}</button>
+      <button class="quiet small" ?disabled=${items.length < LIMIT} @click=${() => this.turnTo(items[LIMIT - 1].id)}>${t('clients_next')}</button>
+    </p>`;
+  }
+}

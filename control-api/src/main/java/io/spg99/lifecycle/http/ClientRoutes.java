@@ -1,0 +1,110 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.gateway.client.ClientService.EndClient;
+import io.spg99.gateway.client.ClientService.Ended;
+import io.spg99.gateway.client.ClientService.ListClients;
+import io.spg99.gateway.client.ClientService.Listed;
+import io.spg99.gateway.client.ConnectedClient;
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.operation.Use;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.regex.Pattern;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Lists and ends the clients of a tenant's databases, on all Gateways. No database is asked, so none wakes. */
+record ClientRoutes(Catalog catalog, Gateways gateways) {
+
+    private static final int DEFAULT_LIMIT = 100;
+
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
+
+    private static final Pattern ID = Pattern.compile("[0-9a-f-]{1,60}");
+
+    List<Route> routes() {
+        String ofDatabase = "/v2/tenants/{tenant}/dbs/{database}/clients";
+        return List.of(
+                Route.get("/v2/tenants/{tenant}/clients", this::ofTenant).query("after", "limit"),
+                Route.get(ofDatabase, this::ofDatabase).query("after", "limit"),
+                Route.delete(ofDatabase + "/{client}", this::end).rightsOf(Use.DISCONNECT));
+    }
+
+    private CompletionStage<HttpResponse> ofTenant(ApiRequest request) {
+        return TenantRoutes.find(catalog, request).thenCompose(tenant -> list(request, tenant, Optional.empty()));
+    }
+
+    private CompletionStage<HttpResponse> ofDatabase(ApiRequest request) {
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> list(request, found.tenant(), Optional.of(found.id())));
+    }
+
+    /** Pages begin after an ID, because for an offset each Gateway would have to send all earlier clients too. */
+    private CompletionStage<HttpResponse> list(ApiRequest request, Tenant tenant, Optional<String> databaseId) {
+        int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
+        String after = request.query("after").orElse("");
+        if (!after.isEmpty() && !ID.matcher(after).matches()) {
+            throw ApiError.parameter("after", "must be the id of a client");
+        }
+        return gateways.<Listed>ask(
+                        replyTo -> new ListClients(tenant.pgUser(), databaseId, after, limit, replyTo), ANSWER_LIMIT)
+                .thenApply(answers -> page(answers, limit));
+    }
+
+    private static HttpResponse page(Gateways.Answers<Listed> answers, int limit) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put(
+                "items",
+                answers.received().stream()
+                        .flatMap(listed -> listed.clients().stream())
+                        .sorted(Comparator.comparing(ConnectedClient::id))
+                        .limit(limit)
+                        .map(ClientRoutes::item)
+                        .toList());
+        json.put("total", answers.received().stream().mapToInt(Listed::total).sum());
+        json.put("limit", limit);
+        json.put("missing_gateways", answers.missing());
+        return Responses.ok(json);
+    }
+
+    private static Map<String, Object> item(ConnectedClient client) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", client.id());
+        json.put("database", client.database());
+        json.put("database_id", client.databaseId());
+        json.put("role", client.origin().role());
+        json.put("address", client.origin().address());
+        json.put("port", client.port());
+        json.put("application_name", client.origin().applicationName());
+        json.put("state", client.state());
+        json.put("pool_mode", client.poolMode());
+        json.put("pinned", client.pinned());
+        json.put("process", client.process());
+        json.put("connected_at", client.connectedAt());
+        json.put("last_request_at", client.lastRequestAt());
+        return json;
+    }
+
+    private CompletionStage<HttpResponse> end(ApiRequest request) {
+        String id = request.path("client");
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(
+                        found -> gateways.<Ended>ask(replyTo -> new EndClient(found.id(), id, replyTo), ANSWER_LIMIT))
+                .thenApply(answers -> {
+                    if (answers.received().stream().anyMatch(Ended::found)) {
+                        return HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
+                    }
+                    if (answers.missing() > 0) {
+                        return Responses.outcomeUnknown("the client may be on a Gateway that did not answer");
+                    }
+                    throw Refused.missing("client", "this client is not connected: GET …/clients lists the clients");
+                });
+    }
+}

@@ -1,0 +1,38 @@
+package io.spg99.gateway.client;
+
+import java.util.regex.Pattern;
+
+/**
+ * What tells an owner which of their programs a client is. The client chooses its role's name and its {@code
+ * application_name}, so both are shortened and freed of characters that a terminal or a log's reader would obey.
+ *
+ * @param address the client's IP address
+ */
+public record ClientOrigin(String role, String address, String applicationName) {
+
+    /** PostgreSQL keeps as many bytes of a name. */
+    private static final int LONGEST = 63;
+
+    private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]");
+
+    public ClientOrigin {
+        role = printable(role);
+        applicationName = printable(applicationName);
+    }
+
+    private static String printable(String text) {
+        return UNPRINTABLE
+                .matcher(text.substring(0, Math.min(text.length(), LONGEST)))
+                .replaceAll("?");
+    }
+
+    /** Returns a phrase such as {@code role "web" from 10.0.0.7, application_name "cron"}. */
+    public String describe() {
+        String name = applicationName.isEmpty() ? "" : ", application_name " + quoted(applicationName);
+        return "role " + quoted(role) + " from " + address + name;
+    }
+
+    private static String quoted(String text) {
+        return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    }
+}

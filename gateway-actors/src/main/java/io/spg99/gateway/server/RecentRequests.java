@@ -1,0 +1,103 @@
+package io.spg99.gateway.server;
+
+import io.spg99.gateway.client.AwakeCause;
+import io.spg99.gateway.client.ClientOrigin;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Remembers who has last sent requests to each database, and how often. It counts by origin and outlives the pools,
+ * because a job that keeps a database awake often connects anew each time. All methods may be called from any thread.
+ */
+final class RecentRequests {
+
+    /** A session reports at most one request in this time, which keeps locks off the path of most statements. */
+    static final long RESOLUTION_MILLIS = 250;
+
+    static final int MAX_ORIGINS = 8;
+
+    /** With {@link #MAX_ORIGINS}, this limits the memory to about 15 MB. Most databases have one or two origins. */
+    static final int MAX_DATABASES = 5_000;
+
+    /** Requests with a shorter pause between them belong to one burst, such as the login and the statements of a job. */
+    private static final long PAUSE_MILLIS = 750;
+
+    /** A shorter burst is never taken for continuous use. */
+    private static final long CONTINUOUS_MILLIS = 2_000;
+
+    /**
+     * The requests of one origin, in milliseconds.
+     *
+     * @param interval between the beginnings of the last two bursts; zero during the first burst
+     * @param earlierInterval the one before that
+     */
+    private record Bursts(long began, long last, long interval, long earlierInterval) {
+
+        Bursts with(long now) {
+            return now - last < PAUSE_MILLIS
+                    ? new Bursts(began, now, interval, earlierInterval)
+                    : new Bursts(now, now, now - began, interval);
+        }
+
+        /** One interval shows no repetition yet. Continuous use counts as one second. */
+        Optional<Long> intervalSeconds() {
+            if (last - began > Math.max(interval, CONTINUOUS_MILLIS)) {
+                return Optional.of(1L);
+            }
+            return earlierInterval == 0
+                    ? Optional.empty()
+                    : Optional.of(Math.max(1, Math.round((interval + earlierInterval) / 2000.0)));
+        }
+    }
+
+    private static final class Origins {
+
+        /** The origin of the last request comes last. */
+        private final LinkedHashMap<ClientOrigin, Bursts> bursts = new LinkedHashMap<>();
+
+        private volatile long last;
+
+        synchronized void add(ClientOrigin origin, long now) {
+            Bursts before = bursts.get(origin);
+            bursts.putLast(origin, before == null ? new Bursts(now, now, 0, 0) : before.with(now));
+            if (bursts.size() > MAX_ORIGINS) {
+                bursts.pollFirstEntry();
+            }
+            last = now;
+        }
+
+        synchronized List<AwakeCause> since(long millis) {
+            return bursts.reversed().entrySet().stream()
+                    .filter(entry -> entry.getValue().last() > millis)
+                    .map(entry -> new AwakeCause(
+                            AwakeCause.RECENT_STATEMENT,
+                            entry.getKey(),
+                            Optional.empty(),
+                            Instant.ofEpochMilli(entry.getValue().last()),
+                            entry.getValue().intervalSeconds()))
+                    .toList();
+        }
+    }
+
+    private final Map<String, Origins> databases = new ConcurrentHashMap<>();
+
+    void add(String databaseId, ClientOrigin origin, long nowMillis) {
+        databases.computeIfAbsent(databaseId, id -> new Origins()).add(origin, nowMillis);
+        if (databases.size() > MAX_DATABASES) {
+            databases.entrySet().stream()
+                    .min(Comparator.comparingLong(entry -> entry.getValue().last))
+                    .ifPresent(oldest -> databases.remove(oldest.getKey()));
+        }
+    }
+
+    /** Returns the origins that have sent a request after this time, the latest first. */
+    List<AwakeCause> since(String databaseId, long millis) {
+        Origins origins = databases.get(databaseId);
+        return origins == null ? List.of() : origins.since(millis);
+    }
+}

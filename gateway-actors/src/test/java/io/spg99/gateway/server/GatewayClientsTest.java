@@ -1,0 +1,193 @@
+package io.spg99.gateway.server;
+
+import static io.spg99.gateway.server.GatewayFixture.execute;
+import static io.spg99.gateway.server.GatewayFixture.query;
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.gateway.client.AwakeCause;
+import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.gateway.client.ClientService;
+import io.spg99.gateway.client.ClientService.Causes;
+import io.spg99.gateway.client.ClientService.Ended;
+import io.spg99.gateway.client.ClientService.Listed;
+import io.spg99.gateway.client.ConnectedClient;
+import io.spg99.gateway.lease.LeaseCommand;
+import io.spg99.gateway.lease.LeaseEvent;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** What a Gateway tells the API about its clients. Each question and each answer is also serialized. */
+@ExtendWith(SharedPostgres.class)
+class GatewayClientsTest {
+
+    private GatewayFixture gateway;
+    private final List<Connection> open = new ArrayList<>();
+
+    @BeforeEach
+    void start(TestPostgres postgres) throws Exception {
+        gateway = new GatewayFixture(postgres, "");
+        gateway.databases.awake();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        for (Connection connection : open) {
+            connection.close();
+        }
+        gateway.stop();
+    }
+
+    private Connection connect(String name, String... more) throws SQLException {
+        Properties properties = TwoServerConnections.with(gateway.properties(), more);
+        // The driver then sends the name with the login.
+        TwoServerConnections.with(properties, "ApplicationName", name, "assumeMinServerVersion", "17");
+        open.add(gateway.connect(properties));
+        return open.getLast();
+    }
+
+    private <T> T ask(Function<ActorRef<T>, ClientService.Command> question) throws Exception {
+        T answer = ClientService.<T>askAll(
+                        gateway.actors.system(),
+                        replyTo -> gateway.actors
+                                .serializationTestKit()
+                                .verifySerialization(question.apply(replyTo), true),
+                        HANG)
+                .toCompletableFuture()
+                .get(HANG_SECONDS, TimeUnit.SECONDS)
+                .received()
+                .getFirst();
+        return gateway.actors.serializationTestKit().verifySerialization(answer, true);
+    }
+
+    private Listed list(String owner, Optional<String> databaseId, String after, int limit) throws Exception {
+        return ask(replyTo -> new ClientService.ListClients(owner, databaseId, after, limit, replyTo));
+    }
+
+    private List<ConnectedClient> clients() throws Exception {
+        return list(TestPostgres.USER, Optional.of("db-1"), "", 10).clients();
+    }
+
+    private Set<String> causes(Duration idleTimeout) throws Exception {
+        return this.<Causes>ask(replyTo -> new ClientService.FindCauses("db-1", idleTimeout, 10, replyTo))
+                .causes()
+                .stream()
+                .map(cause -> cause.reason() + " " + cause.origin().applicationName())
+                .collect(Collectors.toSet());
+    }
+
+    private boolean end(String databaseId, String clientId) throws Exception {
+        return this.<Ended>ask(replyTo -> new ClientService.EndClient(databaseId, clientId, replyTo))
+                .found();
+    }
+
+    @Test
+    void givenClients_whenListed_thenTheirTenantGetsThemInPages() throws Exception {
+        String process = query(connect("first"), "SELECT pg_backend_pid()");
+        execute(connect("second"), "BEGIN");
+        execute(connect("unnamed", "options", "-c spg99.pool_mode=session"), "SET application_name = 'third'");
+
+        Listed page = list(TestPostgres.USER, Optional.empty(), "", 2);
+        Listed rest = list(
+                TestPostgres.USER, Optional.empty(), page.clients().getLast().id(), 2);
+
+        assertEquals(List.of(3, 3), List.of(page.total(), rest.total()));
+        ConnectedClient first = page.clients().getFirst();
+        assertEquals(new ClientOrigin(TestPostgres.USER, "127.0.0.1", "first"), first.origin());
+        assertEquals(Optional.of(Integer.valueOf(process)), first.process());
+        assertEquals(
+                List.of("idle", "idle_in_transaction"),
+                page.clients().stream().map(ConnectedClient::state).toList());
+        assertEquals(
+                List.of("third session"),
+                rest.clients().stream()
+                        .map(client -> client.origin().applicationName() + " " + client.poolMode())
+                        .toList());
+        assertEquals(0, list("another tenant", Optional.empty(), "", 2).total());
+        assertEquals(0, list(TestPostgres.USER, Optional.of("db-0"), "", 2).total());
+    }
+
+    @Test
+    void givenAClientOfASleepingDatabase_whenListedAndEnded_thenNothingWakes() throws Exception {
+        Connection idle = connect("idle");
+        gateway.replaceWriter(LeaseEvent.Reason.STOPPED);
+        String id = clients().getFirst().id();
+
+        assertFalse(end("db-0", id));
+        assertTrue(end("db-1", id));
+
+        assertFalse(end("db-1", id));
+        assertEquals(
+                "57P01",
+                assertThrows(SQLException.class, () -> query(idle, "SELECT 1")).getSQLState());
+        assertEquals(List.of(), gateway.databases.told(LeaseCommand.Acquire.class));
+    }
+
+    @Test
+    void givenARunningStatement_whenItsClientIsEnded_thenItsLocksAreFreed() throws Exception {
+        Connection busy = connect("busy");
+        execute(busy, "SELECT pg_advisory_lock(70)");
+        CompletableFuture<SQLException> failure = CompletableFuture.supplyAsync(
+                () -> assertThrows(SQLException.class, () -> execute(busy, "SELECT pg_sleep(3600)")),
+                Thread::startVirtualThread);
+        try (Connection admin = gateway.postgres.adminOf(TestPostgres.DATABASE)) {
+            Awaitility.await("the statement")
+                    .until(() -> query(
+                                    admin,
+                                    "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND application_name = 'busy'")
+                            .equals("1"));
+            assertEquals(Set.of("advisory_lock busy", "running_statement busy"), causes(Duration.ZERO));
+
+            assertTrue(end("db-1", clients().getFirst().id()));
+
+            failure.get(HANG_SECONDS, TimeUnit.SECONDS);
+            execute(admin, "SELECT pg_advisory_xact_lock(70)");
+        }
+    }
+
+    @Test
+    void givenClientsOfEachKind_thenOnlyThoseThatPreventSleepAreCauses() throws Exception {
+        execute(connect("importer"), "CREATE TEMP TABLE staged (n int)");
+        execute(connect("forgetful"), "BEGIN");
+        connect("agent", "options", "-c spg99.pool_mode=session");
+        connect("agent", "options", "-c spg99.pool_mode=session");
+        execute(connect("listener"), "LISTEN news; SELECT pg_backend_pid()");
+        execute(connect("spg99_health"), "BEGIN");
+        connect("cron").close();
+
+        Awaitility.await()
+                .untilAsserted(() -> assertEquals(
+                        Set.of("temporary_object importer", "transaction forgetful", "session_mode agent"),
+                        causes(Duration.ZERO)));
+        Set<String> recent = causes(Duration.ofHours(1));
+        assertTrue(recent.contains(AwakeCause.RECENT_STATEMENT + " cron"), recent::toString);
+        assertFalse(recent.contains(AwakeCause.RECENT_STATEMENT + " spg99_health"), recent::toString);
+    }
+
+    @Test
+    void givenNoLease_whenAClientWaits_thenTheDatabaseLearnsWhoItIs() throws Exception {
+        connect("nightly");
+
+        assertEquals(List.of(new ClientOrigin(TestPostgres.USER, "127.0.0.1", "nightly")), gateway.databases.named);
+    }
+}

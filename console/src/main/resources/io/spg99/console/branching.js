@@ -10,6 +10,7 @@ import { awaitEnd } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
 import { t } from './words.js';
+import './words-access.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./moments.js').Moment} Moment */

@@ -1,9 +1,11 @@
-// The texts of the pages Tenants and API keys, and of the dialog for a new database. They are fetched with those, and added to the others.
+// The texts of the pages Tenants and API keys, and of the dialogs for a new database or branch. They are fetched with those.
 
 import { WORDS } from './words.js';
 
 const ACCESS_WORDS = {
   en: {
+    created_database: '{name} is ready.',
+    name_rule: 'Letters, digits, _, - and $, beginning with a letter or _.',
     new_locale_hint: 'A locale such as en-US sorts text as a dictionary does. C.UTF-8 sorts by code point. You cannot change this later.',
     new_tenant_hint: 'Enter an existing tenant or a new name. All databases of a tenant share its user and password.',
     user: 'User',
@@ -44,6 +46,8 @@ const ACCESS_WORDS = {
     revoked: '{name} is revoked.',
   },
   ru: {
+    created_database: '{name} готова к работе.',
+    name_rule: 'Латинские буквы, цифры, _, - и $; сначала буква или _.',
     new_locale_hint: 'Локаль вроде ru-RU сортирует текст по алфавиту, а C.UTF-8 — по кодам символов. Позже это изменить нельзя.',
     new_tenant_hint: 'Укажите существующего арендатора или новое имя. У всех баз арендатора общие пользователь и пароль.',
     user: 'Пользователь',

@@ -68,6 +68,7 @@ class ClientIT {
             "audit T --since 10m O",
             "top O",
             "top T/shop O",
+            "clients T/shop O",
             "queries T/shop O",
             "logs T/shop O",
             "usage O",
@@ -223,7 +224,8 @@ class ClientIT {
             assertEquals(0, outcome.exitCode(), command + outcome);
             // An empty list has no table, and the command says so on standard error.
             boolean emptyList = form.equals("table")
-                    && List.of("timelines list O", "db damage O").contains(call);
+                    && List.of("timelines list O", "db damage O", "clients T/shop O")
+                            .contains(call);
             assertFalse(
                     (emptyList ? outcome.err() + outcome.out() : outcome.out()).isBlank()
                             && !call.startsWith("apply")

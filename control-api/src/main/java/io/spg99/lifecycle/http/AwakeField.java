@@ -25,17 +25,21 @@ import java.util.stream.Stream;
 /** The field {@code awake_because} of a database: what keeps it from falling asleep. */
 record AwakeField(Catalog catalog, Gateways gateways) {
 
-    static final String NAME = "awake_because";
+    private static final String NAME = "awake_because";
 
     private static final int MAX_CLIENT_CAUSES = 10;
 
     /** A frozen Gateway delays every request for an awake database by this much, until the cluster has noticed it. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(1);
 
-    CompletionStage<List<Map<String, Object>>> of(DatabaseView view) {
-        if (!view.state().equals(Lifecycle.READY.word())) {
-            return completedStage(List.of());
-        }
+    /** Returns the field, or nothing if the database is not awake. */
+    CompletionStage<Map<String, ?>> of(DatabaseView view) {
+        return view.state().equals(Lifecycle.READY.word())
+                ? causes(view).thenApply(causes -> Map.of(NAME, causes))
+                : completedStage(Map.of());
+    }
+
+    CompletionStage<List<Map<String, Object>>> causes(DatabaseView view) {
         Duration timeout = IdleTimeout.parse(view.idleTimeout()).orElseThrow();
         CompletionStage<Boolean> subscribed = view.readers().subscriptions().isEmpty()
                 ? completedStage(false)

@@ -172,8 +172,8 @@ final class DatabaseRoutes {
         return findEvenIfOutdated(catalog, request)
                 .thenCompose(this::describe)
                 .thenCompose(reply -> Applied.of(catalog, reply))
-                .thenCompose(applied -> awake.of(applied.view())
-                        .thenCompose(causes -> answers.of(StatusCodes.OK, applied, Map.of(AwakeField.NAME, causes))));
+                .thenCompose(applied ->
+                        awake.of(applied.view()).thenCompose(field -> answers.of(StatusCodes.OK, applied, field)));
     }
 
     /** The catalog lists a new database before its actor knows it. */

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.gateway.client.AwakeCause;
@@ -139,7 +140,7 @@ class ClientsTest {
         ClusterNodes nodes = () -> Collections.nCopies(
                 gatewayNodes, new ClusterNodes.ClusterNode("gw", "gw:17355", List.of("gateway"), "0.3.0", "up"));
         return new AwakeField(services.catalog(), new Gateways(api.kit().system(), nodes))
-                .of(Json.MAPPER.convertValue(json, DatabaseView.class)).toCompletableFuture().join().stream()
+                .causes(Json.MAPPER.convertValue(json, DatabaseView.class)).toCompletableFuture().join().stream()
                         .<Object>map(cause -> cause.getOrDefault("message", ""))
                         .toList();
     }
@@ -171,6 +172,6 @@ class ClientsTest {
 
     @Test
     void givenASleepingDatabase_thenNothingKeepsItAwake() {
-        assertEquals("[]", api.get(SHOP).json().path("awake_because").toString());
+        assertFalse(api.get(SHOP).json().has("awake_because"));
     }
 }

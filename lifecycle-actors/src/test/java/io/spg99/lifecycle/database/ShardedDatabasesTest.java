@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.spg99.compute.generation.GenerationHost;
+import io.spg99.gateway.client.ClientOrigin;
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -95,6 +96,7 @@ class ShardedDatabasesTest {
         Stream<Object> others = Stream.of(
                 new Database.Create(Samples.spec("db1"), replies.getRef()),
                 new Database.Describe(replies.getRef()),
+                new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "cron")),
                 new Database.Start(replies.getRef()),
                 new Database.Start(true, replies.getRef()),
                 new Database.Stop(replies.getRef()),

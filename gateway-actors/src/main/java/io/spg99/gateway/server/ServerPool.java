@@ -9,6 +9,7 @@ import io.spg99.gateway.session.Settings;
 import io.spg99.gateway.session.SharedValues;
 import io.spg99.gateway.wire.SqlError;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -152,16 +153,20 @@ final class ServerPool implements LeaseHolder {
     }
 
     /**
-     * The cached answer to a login. It is empty if the writer is unavailable, or if the role has no connection, which
-     * leaves nothing but a new one to show that the role may still connect.
+     * The cached answer to a login. It is empty if the writer is unavailable, or if the role has no shared
+     * connection, which leaves nothing but a new one to show that the role may still connect.
      */
     Optional<SharedValues.Welcome> welcome(ClientRole role, Settings base) {
         return !lease.isHeld() || freeze.holdsTransactions()
                 ? Optional.empty()
-                : context.shared()
-                        .values()
-                        .welcome(role.name(), base)
-                        .filter(known -> role.isOwner() || !connections.of(role).isEmpty());
+                : context.shared().values().welcome(role.name(), base).filter(known -> mayTrustCache(role));
+    }
+
+    /** A connection that clears its name is about to be free, and can then check the login. */
+    private boolean mayTrustCache(ClientRole role) {
+        Collection<ServerConnection> own = connections.of(role);
+        return own.stream().noneMatch(ServerConnection::isClearingName)
+                && (role.isOwner() || own.stream().anyMatch(server -> !server.isReserved()));
     }
 
     void leave(PooledSession session) {

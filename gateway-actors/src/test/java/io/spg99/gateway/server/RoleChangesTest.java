@@ -83,6 +83,16 @@ class RoleChangesTest extends RolesFixture {
     }
 
     @Test
+    void givenARoleWhoseOnlyConnectionIsReserved_thenANewOneChecksItsNextLogin() throws Exception {
+        query(connect(web), "SELECT pg_backend_pid()");
+
+        elsewhere("ALTER ROLE " + web + " NOLOGIN");
+
+        // With this property the driver sends no statement after its login.
+        assertFails("28000", "not permitted to log in", () -> connect(web, "assumeMinServerVersion", "17"));
+    }
+
+    @Test
     void givenNoLogin_thenAnOpenSessionEndsAfterAtMostOneMoreTransaction() throws Exception {
         Connection client = connect(web);
 

@@ -6,6 +6,7 @@
  * are in the directory spg99_databases:
  *
  *    statements.c  passes CREATE DATABASE, and each statement that names a sibling, to the platform
+ *    roles.c       asks the platform before a statement creates, renames or drops a role that may be shared
  *    queries.c     adds the siblings to queries of pg_database, and to those that end sessions
  *    functions.c   lets built-in functions accept a sibling's name or OID
  *    siblings.c    keeps the list of siblings for the length of a statement
@@ -23,8 +24,10 @@ databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, P
                   ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                   QueryCompletion *completion)
 {
-    if (!run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
-        next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
+    if (run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
+        return;
+    planned = check_role_statement(planned);
+    next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
 }
 
 /* The planner is the last step that sees a query, so a view's stored definition stays as its author wrote it. */
@@ -32,7 +35,7 @@ static PlannedStmt *
 databases_planner(Query *query, const char *text, int options, ParamListInfo parameters)
 {
     /* Only a query that reads pg_database has locked it. A superuser manages this server, and needs its real rows. */
-    if (CheckRelationOidLockedByMe(DatabaseRelationId, AccessShareLock, false) && !superuser())
+    if ((CheckRelationOidLockedByMe(DatabaseRelationId, AccessShareLock, false) || is_dumpall()) && !superuser())
         add_siblings(query);
     return next_planner(query, text, options, parameters);
 }
@@ -43,6 +46,7 @@ _PG_init(void)
     if (!process_shared_preload_libraries_in_progress)
         return;
     define_list_parameter();
+    define_roles_parameter();
     wrap_functions();
     next_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
     ProcessUtility_hook = databases_utility;

@@ -1,5 +1,6 @@
 /*
- * What the owner of a database may do beyond what PostgreSQL allows to a role that is not a superuser.
+ * What the owner of a database may do beyond what PostgreSQL allows to a role that is not a superuser. In this library,
+ * the owner is always the tenant's user. Another role that owns the database has only PostgreSQL's own rights.
  *
  * Loaded by shared_preload_libraries into stock PostgreSQL 17, after the guard. This file has the hooks and one rule:
  * the owner creates and owns event triggers. They never fire for a superuser, whose rights their functions would have:
@@ -120,17 +121,27 @@ may_give_database_away(const Node *statement)
            (statement->type == T_AlterOwnerStmt && AS(AlterOwnerStmt, statement)->objectType == OBJECT_DATABASE);
 }
 
-/* The owner has the attribute CREATEDB, with which PostgreSQL would let it give the database to another role. */
 static void
-keep_database_owner(Utility *utility)
+keep_rights_of_tenant(Utility *utility)
 {
-    Oid owner = database_owner();
+    Oid before = database_owner();
 
     proceed(utility);
     CommandCounterIncrement();
-    if (database_owner() != owner)
+    if (database_owner() != before && !has_privs_of_role(tenant_user(), database_owner()))
         refuse("change owner of database",
-               "The tenant's user stays the owner. Use GRANT ... ON DATABASE, or restore with --no-owner.");
+               psprintf("The tenant's user must keep its rights. Grant the new owner's role to \"%s\" first.",
+                        GetUserNameFromId(tenant_user(), false)));
+}
+
+static bool
+is_about_roles(const Node *statement)
+{
+    NodeTag type = statement->type;
+
+    return type == T_CreateRoleStmt || type == T_AlterRoleStmt || type == T_AlterRoleSetStmt ||
+           type == T_DropRoleStmt || type == T_GrantRoleStmt || type == T_DropOwnedStmt ||
+           (type == T_RenameStmt && AS(RenameStmt, statement)->renameType == OBJECT_ROLE);
 }
 
 static void
@@ -141,7 +152,7 @@ run_for_user(void *argument)
 
     check_statement(statement);
     if (may_give_database_away(statement))
-        keep_database_owner(utility);
+        keep_rights_of_tenant(utility);
     else if (statement->type == T_CreateEventTrigStmt && is_owner())
         create_event_trigger(utility);
     else if (statement->type == T_AlterOwnerStmt && AS(AlterOwnerStmt, statement)->objectType == OBJECT_EVENT_TRIGGER &&
@@ -167,6 +178,8 @@ owner_utility(PlannedStmt *planned, const char *query, bool read_only_tree, Proc
         log_unlogged(&utility);
         with_function_parameters(&utility, superuser() ? run_for_superuser : run_for_user);
         note_changed_role();
+        if (may_give_database_away(statement) || is_about_roles(statement))
+            note_role_statement();
     }
     else if (AS(TransactionStmt, statement)->kind == TRANS_STMT_COMMIT_PREPARED)
         commit_prepared(&utility);

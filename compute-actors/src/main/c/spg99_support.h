@@ -2,6 +2,9 @@
 #ifndef SPG99_SUPPORT_H
 #define SPG99_SUPPORT_H
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "spg99_postgres.h"
 
 /* A node as the kind that its tag says it is. */
@@ -33,6 +36,60 @@ database_owner(void)
     owner = (Oid) SysCacheGetAttrNotNull(DATABASEOID, tuple, Anum_pg_database_datdba);
     ReleaseSysCache(tuple);
     return owner;
+}
+
+/* Returns the tenant's user, which need not own the database. The agent makes it the only role that may subscribe. */
+static inline Oid
+tenant_user(void)
+{
+    static Oid found;
+
+    if (found == 0)
+    {
+        Relation catalog = table_open(AuthMemRelationId, AccessShareLock);
+        Datum values[Natts_pg_auth_members];
+        bool nulls[Natts_pg_auth_members];
+        ScanKeyData key;
+        SysScanDesc scan;
+        HeapTuple tuple;
+
+        ScanKeyInit(&key, Anum_pg_auth_members_roleid, BTEqualStrategyNumber, F_OIDEQ, ROLE_PG_CREATE_SUBSCRIPTION);
+        scan = systable_beginscan(catalog, AuthMemRoleMemIndexId, true, NULL, 1, &key);
+        tuple = systable_getnext(scan);
+        if (tuple != NULL)
+        {
+            heap_deform_tuple(tuple, catalog->rd_att, values, nulls);
+            found = (Oid) values[Anum_pg_auth_members_member - 1];
+        }
+        systable_endscan(scan);
+        table_close(catalog, AccessShareLock);
+    }
+    return found != 0 ? found : database_owner();
+}
+
+/* These are the constants of Sharing.java, which describes them. */
+typedef enum
+{
+    SHARES_NOTHING,
+    REPORTS_ROLES,
+    SHARES_SOME_ROLES,
+    SHARES_ALL_ROLES
+} Sharing;
+
+/* The agent keeps the answer in a file of the data directory, as one digit. */
+static inline Sharing
+role_sharing(void)
+{
+    int file = open("spg99_sharing", O_RDONLY);
+    char digit = '0';
+
+    if (file >= 0)
+    {
+        if (read(file, &digit, 1) != 1)
+            digit = '0' + REPORTS_ROLES;
+        close(file);
+    }
+    return (Sharing) (digit - '0');
 }
 
 #endif

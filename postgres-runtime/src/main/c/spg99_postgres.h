@@ -264,6 +264,7 @@ ENUM_TYPE(NodeTag);
 #define T_CreateRoleStmt 182
 #define T_AlterRoleStmt 183
 #define T_AlterRoleSetStmt 184
+#define T_DropRoleStmt 185
 #define T_CreateSeqStmt 186
 #define T_DropStmt 194
 #define T_TruncateStmt 195
@@ -521,12 +522,23 @@ ENUM_TYPE(DiscardMode);
 #define DISCARD_SEQUENCES 2
 
 ENUM_TYPE(RoleStmtType);
+#define ROLESTMT_USER 1
+
+ENUM_TYPE(RoleSpecType);
+#define ROLESPEC_CSTRING 0
 ENUM_TYPE(VariableSetKind);
 #define VAR_SET_VALUE 0
 #define VAR_SET_CURRENT 2
 #define VAR_RESET_ALL 5
 
-typedef struct RoleSpec RoleSpec;
+typedef struct
+{
+    NodeTag type;
+    RoleSpecType roletype;
+    char *rolename;
+    MORE_FIELDS
+} RoleSpec;
+
 typedef struct TypeName TypeName;
 
 typedef struct
@@ -591,6 +603,13 @@ typedef struct
 typedef struct
 {
     NodeTag type;
+    List *roles;
+    MORE_FIELDS
+} DropRoleStmt;
+
+typedef struct
+{
+    NodeTag type;
     char *dbname;
     List *options;
 } CreatedbStmt;
@@ -618,9 +637,13 @@ typedef struct
 
 typedef struct
 {
-    char skipped[12];
+    NodeTag type;
+    bool is_grant;
+    char skipped_1[7];
     ObjectType objtype;
     List *objects;
+    char skipped_2[8];
+    List *grantees;
     MORE_FIELDS
 } GrantStmt;
 
@@ -1393,6 +1416,7 @@ extern ArrayType *GUCArrayDelete(ArrayType *array, const char *name);
 typedef bool (*GucStringCheckHook)(char **value, void **extra, GucSource source);
 typedef void (*GucStringAssignHook)(const char *value, void *extra);
 
+extern char *application_name;
 extern char *GUC_check_errhint_string;
 extern void DefineCustomStringVariable(const char *name, const char *description, const char *details, char **variable,
                                        const char *initial, GucContext context, int flags, GucStringCheckHook check,
@@ -1819,6 +1843,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 
 #define FirstNormalObjectId 16384
 #define BOOTSTRAP_SUPERUSERID 10
+#define ROLE_PG_CREATE_SUBSCRIPTION 6304
 #define DatabaseRelationId 1262
 #define Anum_pg_database_datdba 3
 #define EventTriggerRelationId 3466
@@ -1983,9 +2008,14 @@ extern bool tuplestore_gettupleslot(Tuplestorestate *rows, bool forward, bool co
 extern void tuplestore_puttuple(Tuplestorestate *rows, HeapTuple tuple);
 extern void tuplestore_end(Tuplestorestate *rows);
 
-/*** access/skey.h, access/stratnum.h, catalog/pg_db_role_setting.h ***/
+/*** access/skey.h, access/stratnum.h, catalog/pg_auth_members.h, catalog/pg_db_role_setting.h ***/
 
 #define BTEqualStrategyNumber 3
+#define AuthMemRelationId 1261
+#define AuthMemRoleMemIndexId 2694
+#define Anum_pg_auth_members_roleid 2
+#define Anum_pg_auth_members_member 3
+#define Natts_pg_auth_members 7
 #define DbRoleSettingRelationId 2964
 #define DbRoleSettingDatidRolidIndexId 2965
 #define Anum_pg_db_role_setting_setdatabase 1
@@ -2154,6 +2184,7 @@ extern char *get_attname(Oid relation, int16_t column, bool missing_ok);
 extern int16_t get_attnum(Oid relation, const char *name);
 extern void get_atttypetypmodcoll(Oid relation, int16_t column, Oid *type, int32_t *modifier, Oid *collation);
 extern Oid get_rolespec_oid(const RoleSpec *role, bool missing_ok);
+extern char *get_rolespec_name(const RoleSpec *role);
 extern bool has_privs_of_role(Oid member, Oid role);
 extern Oid get_role_oid(const char *name, bool missing_ok);
 extern bool member_can_set_role(Oid member, Oid role);
@@ -2172,6 +2203,7 @@ extern char *pg_perm_setlocale(int category, const char *locale);
 extern bool event_triggers;
 extern Oid get_database_oid(const char *name, bool missing_ok);
 extern char *get_database_name(Oid database);
+extern bool have_createdb_privilege(void);
 extern Oid get_event_trigger_oid(const char *name, bool missing_ok);
 extern void ResetSequenceCaches(void);
 extern int SPI_connect(void);

@@ -198,6 +198,16 @@ raise_message(Fields *answer)
     }
 }
 
+/* These options come last, so that they replace any of the same name in the statement. */
+static void
+add_caller(Fields *request)
+{
+    if (is_tenant(GetUserId()))
+        return;
+    add_option(request, "spg99.role", GetUserNameFromId(GetUserId(), false));
+    add_option(request, "spg99.createdb", have_createdb_privilege() ? "true" : "false");
+}
+
 Fields
 ask_platform(Fields request)
 {
@@ -208,6 +218,7 @@ ask_platform(Fields request)
     bool answered;
     Fields answer;
 
+    add_caller(&request);
     clock_gettime(CLOCK_MONOTONIC, &now);
     token = psprintf("%d.%lld%09ld", (int) getpid(), (long long) now.tv_sec, now.tv_nsec);
     request_path = psprintf(REQUEST, token);
@@ -217,7 +228,7 @@ ask_platform(Fields request)
     /* The agent stops repeating a request whose file is gone. */
     unlink(request_path);
     if (!answered)
-        give_up(strcmp(request.bytes, "list") != 0);
+        give_up(strcmp(request.bytes, "list") != 0 && strcmp(request.bytes, "list_roles") != 0);
     answer = read_answer(answer_path);
     raise_message(&answer);
     return answer;

@@ -9,6 +9,9 @@
 /* Reading this parameter returns the siblings as JSON. So a query needs no function that a catalog would have to list. */
 #define LIST_PARAMETER "spg99.databases"
 
+/* The same for the roles that only the siblings have. */
+#define ROLES_PARAMETER "spg99.roles"
+
 /* The OID of a sibling is at least this. It also serves as a process ID, which never is that high. */
 #define FIRST_SIBLING_OID (1U << 30)
 
@@ -43,7 +46,7 @@ typedef struct
     bool managed;
 } Sibling;
 
-/* Whether the role is the tenant's user. No other role exists in a sibling, whatever its name or its memberships. */
+/* Whether the role is the tenant's user. */
 bool is_tenant(Oid role);
 
 void define_list_parameter(void);
@@ -58,6 +61,13 @@ const Sibling *sibling_with_oid(Oid oid);
 bool run_on_platform(const PlannedStmt *planned, const char *text, bool top_level);
 
 void end_sessions_of(const char *database);
+
+/*** roles.c ***/
+
+/* Returns the statement that this server has to run instead, which is usually the same. */
+PlannedStmt *check_role_statement(PlannedStmt *planned);
+bool is_dumpall(void);
+void define_roles_parameter(void);
 
 /*** queries.c ***/
 

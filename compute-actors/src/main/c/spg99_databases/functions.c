@@ -53,13 +53,13 @@ terminate(const Function *function, FunctionCallInfo call, const Sibling *siblin
     else if (errstart(WARNING, NULL))
     {
         errmsg_internal("the sessions of database \"%s\" were not ended", sibling->name);
-        errhint("SQL ends them only if the database's setting sql_managed is on.");
+        errhint("SQL ends them only for the database's owner, and if its setting sql_managed is on.");
         errfinish(__FILE__, __LINE__, __func__);
     }
     return sibling->managed;
 }
 
-/* The tenant's user owns each sibling as it owns this database. For another role, the result is unknown. */
+/* The tenant's user has the same rights in each sibling as in this database. For another role, the result is unknown. */
 static Datum
 privilege(const Function *function, FunctionCallInfo call, const Sibling *sibling)
 {

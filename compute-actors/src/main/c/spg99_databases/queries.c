@@ -4,6 +4,7 @@
  *  - pg_database has this database and its siblings, without the agent's database.
  *  - In a query that calls pg_terminate_backend and looks at datname, pg_stat_activity has one more row for each
  *    sibling. Test tools end a database's sessions in this way before they copy or drop it.
+ *  - For pg_dumpall, pg_roles also has the roles that only the siblings have.
  *
  * A query that cannot match a sibling stays as it is, so that it works without the control plane. So do PostgreSQL's
  * own views, and queries that read a system column, which a subquery does not have.
@@ -20,6 +21,15 @@
     "SELECT * FROM pg_catalog.pg_stat_activity UNION ALL "                                                             \
     "SELECT * FROM pg_catalog.json_populate_recordset(NULL::pg_catalog.pg_stat_activity, "                             \
     "pg_catalog.current_setting('" LIST_PARAMETER "')::pg_catalog.json) WHERE pid IS NOT NULL"
+
+#define ROLES                                                                                                          \
+    "SELECT * FROM pg_catalog.pg_roles UNION ALL "                                                                     \
+    "SELECT * FROM pg_catalog.json_populate_recordset(NULL::pg_catalog.pg_roles, "                                     \
+    "pg_catalog.current_setting('" ROLES_PARAMETER "')::pg_catalog.json) other "                                       \
+    "WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname OPERATOR(pg_catalog.=) other.rolname)"
+
+/* This is a column of pg_roles. */
+#define LOGIN_COLUMN 6
 
 /* Both relations have the database's OID and its name in these columns. */
 #define OID_COLUMN 1
@@ -116,10 +126,15 @@ is_local_oid(const Node *node, Use use)
 }
 
 static bool
+is_view(const RangeTblEntry *entry, const char *name)
+{
+    return entry->rtekind == RTE_SUBQUERY && is_built_in(entry) && strcmp(get_rel_name(entry->relid), name) == 0;
+}
+
+static bool
 is_activity(const RangeTblEntry *entry)
 {
-    return entry->rtekind == RTE_SUBQUERY && is_built_in(entry) &&
-           strcmp(get_rel_name(entry->relid), "pg_stat_activity") == 0;
+    return is_view(entry, "pg_stat_activity");
 }
 
 static const Level *
@@ -360,6 +375,13 @@ selects_sessions_by_database(const RangeTblEntry *entry, Use use)
     return is_activity(entry) && entry->perminfoindex != 0 && reads(entry, use, NAME_COLUMN);
 }
 
+/* Only one query of pg_dumpall reads the attributes. */
+static bool
+dumps_roles(const RangeTblEntry *entry, Use use)
+{
+    return is_dumpall() && is_view(entry, "pg_roles") && entry->perminfoindex != 0 && reads(entry, use, LOGIN_COLUMN);
+}
+
 /* The entry keeps its relation's OID, as that of a view does, so PostgreSQL still checks the privileges on it. */
 static void
 replace(RangeTblEntry *entry, const char *sql)
@@ -422,6 +444,8 @@ visit(Node *node, void *context)
             add_databases(entry, use);
         else if (around->ends_sessions && selects_sessions_by_database(entry, use))
             add_sessions(entry, use, around->picks_sessions);
+        else if (dumps_roles(entry, use))
+            replace(entry, ROLES);
         else if (entry->rtekind == RTE_SUBQUERY && !is_built_in(entry))
             visit((Node *) entry->subquery, &inside);
     }

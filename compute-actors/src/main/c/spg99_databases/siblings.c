@@ -1,15 +1,20 @@
 /* Keeps the list of siblings for the length of one statement, which may look at each of them several times. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "databases.h"
 
-#define FIELDS_OF_SIBLING 4
+#define FIELDS_OF_SIBLING 6
+
+/* What the JSON adds to the text of each row. */
+#define OWNER_BYTES sizeof(",{\"datdba\":4294967295,")
 
 /* One allocation holds the array and, after it, the texts. It is NULL before the first list. */
 static Sibling *siblings;
 static int count;
 static const char *as_json;
 static TimestampTz statement_start;
+static Oid listed_for;
 
 /* A query looks at the siblings in their order, so each search begins where the last one ended. */
 static int last_found;
@@ -17,7 +22,7 @@ static int last_found;
 bool
 is_tenant(Oid role)
 {
-    return role != 0 && role == database_owner();
+    return role != 0 && role == tenant_user();
 }
 
 static int
@@ -30,37 +35,56 @@ count_fields(Fields fields)
     return found;
 }
 
+/* An owner that this database does not have is shown as the tenant's user. */
+static Oid
+owner_named(const char *name)
+{
+    Oid role = name[0] == '\0' ? 0 : get_role_oid(name, true);
+
+    return role != 0 ? role : tenant_user();
+}
+
 static void
 keep(Fields answer)
 {
     int listed = count_fields(answer) / FIELDS_OF_SIBLING;
-    Sibling *kept = MemoryContextAlloc(TopMemoryContext, listed * sizeof(Sibling) + answer.length);
+    size_t json_bytes = answer.length + (listed + 1) * OWNER_BYTES;
+    Sibling *kept = MemoryContextAlloc(TopMemoryContext, listed * sizeof(Sibling) + answer.length + json_bytes);
     Fields fields = {memcpy(kept + listed, answer.bytes, answer.length), answer.length};
+    char *json = fields.bytes + answer.length;
 
     if (siblings != NULL)
         pfree(siblings);
     siblings = kept;
     count = listed;
     last_found = 0;
-    as_json = next_field(&fields);
+    as_json = json;
+    json += sprintf(json, "[%s", next_field(&fields));
     for (int i = 0; i < count; i++)
     {
+        Oid owner;
+
         siblings[i].oid = (Oid) strtoul(next_field(&fields), NULL, 10);
         siblings[i].name = next_field(&fields);
         siblings[i].bytes = strtoll(next_field(&fields), NULL, 10);
         siblings[i].managed = strcmp(next_field(&fields), "true") == 0;
+        owner = owner_named(next_field(&fields));
+        json += sprintf(json, ",{\"datdba\":%u,%s", owner, next_field(&fields));
     }
+    strcpy(json, "]");
 }
 
 /* Returns false if the current user has no siblings to see. */
 static bool
 load(void)
 {
-    if (!is_tenant(GetUserId()))
+    if (!is_tenant(GetUserId()) && role_sharing() < SHARES_SOME_ROLES)
         return false;
-    if (siblings == NULL || statement_start != GetCurrentStatementStartTimestamp())
+    if (listed_for != GetUserId() || statement_start != GetCurrentStatementStartTimestamp())
     {
+        listed_for = 0;
         keep(ask_platform(new_request("list", "")));
+        listed_for = GetUserId();
         statement_start = GetCurrentStatementStartTimestamp();
     }
     return true;

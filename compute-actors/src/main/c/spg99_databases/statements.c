@@ -100,15 +100,50 @@ intent_of(const Node *statement)
     }
 }
 
-/* The answer is the same whether or not the database exists, so it tells another role no name. */
+/* The platform checks who owns the database. A role that is not shared and has no CREATEDB cannot own another one. */
 static void
-require_tenant(const Intent *intent)
+require_right(const Intent *intent)
 {
-    if (!is_tenant(GetUserId()))
-        fail(ERRCODE_INSUFFICIENT_PRIVILEGE,
-             psprintf("permission denied to %s database", strcmp(intent->kind, "run") == 0 ? "alter" : intent->kind),
-             psprintf("Only the tenant's user \"%s\" can create databases or change other ones.",
-                      GetUserNameFromId(database_owner(), false)));
+    bool needs_createdb = strcmp(intent->kind, "create") == 0 || strcmp(intent->kind, "rename") == 0;
+
+    if (is_tenant(GetUserId()) || have_createdb_privilege() ||
+        (!needs_createdb && role_sharing() >= SHARES_SOME_ROLES))
+        return;
+    fail(ERRCODE_INSUFFICIENT_PRIVILEGE,
+         psprintf("permission denied to %s database", strcmp(intent->kind, "run") == 0 ? "alter" : intent->kind),
+         psprintf("Do this as the tenant's user \"%s\", or as a role with CREATEDB.",
+                  GetUserNameFromId(tenant_user(), false)));
+}
+
+/* The tenant's user may also name a role that only a dropped database of the same name has had. */
+static void
+require_membership_in_owner(const CreatedbStmt *create)
+{
+    for (int i = 0; !is_tenant(GetUserId()) && i < length_of(create->options); i++)
+    {
+        DefElem *option = element_of(create->options, i);
+
+        if (strcmp(option->defname, "owner") == 0 && option->arg != NULL)
+            check_can_set_role(GetUserId(), get_role_oid(defGetString(option), false));
+    }
+}
+
+static void
+offer_role(Fields *request, const RoleSpec *role)
+{
+    if (role->roletype == ROLESPEC_CSTRING && get_role_oid(role->rolename, true) >= FirstNormalObjectId)
+        add_option(request, psprintf("share %s", role->rolename), "");
+}
+
+/* Names the roles of this database to which the statement gives rights, so that the sibling can get them. */
+static void
+offer_roles(Fields *request, const Node *statement)
+{
+    if (statement->type == T_AlterOwnerStmt)
+        offer_role(request, AS(AlterOwnerStmt, statement)->newowner);
+    if (statement->type == T_GrantStmt && AS(GrantStmt, statement)->is_grant)
+        for (int i = 0; i < length_of(AS(GrantStmt, statement)->grantees); i++)
+            offer_role(request, element_of(AS(GrantStmt, statement)->grantees, i));
 }
 
 static void
@@ -218,13 +253,16 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
     Intent intent = intent_of(statement);
     Fields request;
 
-    if (statement->type == T_AlterDatabaseStmt && !superuser() && is_tenant(GetUserId()))
+    if (statement->type == T_AlterDatabaseStmt && !superuser() &&
+        object_ownercheck(DatabaseRelationId, MyDatabaseId, GetUserId()))
         report_own_template_flag(AS(AlterDatabaseStmt, statement), top_level);
     if (intent.kind == NULL || superuser())
         return false;
-    require_tenant(&intent);
+    require_right(&intent);
     require_own_transaction(statement, &intent, top_level);
     refuse_own_database(statement, intent.database);
+    if (statement->type == T_CreatedbStmt)
+        require_membership_in_owner(AS(CreatedbStmt, statement));
     request = new_request(intent.kind, intent.database);
     add_options(&request, intent.options);
     if (statement->type == T_DropdbStmt && AS(DropdbStmt, statement)->missing_ok)
@@ -233,6 +271,7 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
         add_option(&request, "to", AS(RenameStmt, statement)->newname);
     if (strcmp(intent.kind, "run") == 0)
     {
+        offer_roles(&request, statement);
         add_option(&request, "command", GetCommandTagName(CreateCommandTag((Node *) statement)));
         add_option(&request, "sql", with_unambiguous_strings(text_of(planned, text)));
     }

@@ -3,8 +3,8 @@
  * REPLICATION away. PostgreSQL allows that only to a role that has the attribute itself, and an owner with BYPASSRLS
  * would escape FORCE ROW LEVEL SECURITY.
  *
- * The owner gains nothing by it: it can already turn row security off on the tables of those roles, a server has only
- * one tenant database, and no role can make PostgreSQL create another.
+ * The owner gains nothing by it: it can already turn row security off on the tables of those roles, and it can create
+ * databases itself.
  *
  * The statement runs as the user, without those options, so PostgreSQL makes all its other checks. Only a second
  * statement, which has nothing but those options, runs with a superuser's rights.

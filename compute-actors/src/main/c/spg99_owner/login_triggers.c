@@ -35,7 +35,7 @@ void
 before_login_triggers(void)
 {
     owner_in_triggers =
-        MyDatabaseHasLoginEventTriggers && !RecoveryInProgress() && GetSessionUserId() == database_owner();
+        MyDatabaseHasLoginEventTriggers && !RecoveryInProgress() && GetSessionUserId() == tenant_user();
     began = seconds();
 }
 

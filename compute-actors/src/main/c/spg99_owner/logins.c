@@ -8,7 +8,8 @@
  * subtransaction that is rolled back needs no care.
  *
  * The file has each name followed by a zero byte. An empty file means that any role may have changed. LoginReader is
- * the other side.
+ * the other side. If the database shares roles, every statement about a role leaves a file, because the agent then
+ * also compares attributes, memberships and defaults.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -27,6 +28,9 @@
 
 /* The platform's catalog, which all databases share, has a row for each login. */
 #define MAX_ROLES 50000
+
+/* Each new database that shares these roles creates them all at its first start. */
+#define MAX_SHARED_ROLES 5000
 
 /* A usual verifier has 133 bytes. A client can make a longer one by choosing a long salt. */
 #define MAX_VERIFIER_BYTES 512
@@ -53,6 +57,7 @@ static char names[MAX_NAMES * NAMEDATALEN];
 static size_t names_bytes;
 static int names_count;
 static bool any_role_changed;
+static bool ran_role_statement;
 
 /* The number of roles, or 0 until the current transaction creates one. It is too high after a drop or a rollback. */
 static int roles;
@@ -153,12 +158,15 @@ count_roles(void)
 static void
 check_number_of_roles(void)
 {
-    if (roles == 0 || ++roles > MAX_ROLES)
+    bool all_shared = role_sharing() == SHARES_ALL_ROLES;
+    int most = all_shared ? MAX_SHARED_ROLES : MAX_ROLES;
+
+    if (roles == 0 || ++roles > most)
         roles = count_roles();
-    if (roles > MAX_ROLES && errstart(ERROR, NULL))
+    if (roles > most && errstart(ERROR, NULL))
     {
         errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED);
-        errmsg_internal("a database can have at most %d roles", MAX_ROLES);
+        errmsg_internal("%s can have at most %d roles", all_shared ? "the database \"postgres\"" : "a database", most);
         errhint("Drop roles that are not used any more, or spread the logins over several databases.");
         errfinish(__FILE__, __LINE__, __func__);
     }
@@ -168,7 +176,7 @@ static void
 explain_login(const Role *role)
 {
     bool as_before = role->access == before_change.access && strcmp(role->name, before_change.name) == 0;
-    const char *owner = role->access == LOGIN && !as_before ? GetUserNameFromId(database_owner(), true) : NULL;
+    const char *owner = role->access == LOGIN && !as_before ? GetUserNameFromId(tenant_user(), true) : NULL;
 
     if (owner != NULL && errstart(NOTICE, NULL))
     {
@@ -203,6 +211,12 @@ note_changed_role(void)
     explain_login(&role);
 }
 
+void
+note_role_statement(void)
+{
+    ran_role_statement |= !is_agent();
+}
+
 /*** Prepared transactions ***/
 
 static void
@@ -218,6 +232,7 @@ void
 watch_role_cache(void)
 {
     CacheRegisterSyscacheCallback(AUTHOID, on_role_cache_invalidated, 0);
+    CacheRegisterSyscacheCallback(AUTHMEMROLEMEM, on_role_cache_invalidated, 0);
 }
 
 /*
@@ -280,6 +295,9 @@ wait_for_agent(const char *path)
 void
 publish_logins(bool committed)
 {
+    /* No role has this name, so the file asks for nothing but that comparison. */
+    if (committed && ran_role_statement && role_sharing() != SHARES_NOTHING)
+        note_name("");
     if (committed && (any_role_changed || names_count > 0) && getenv(NO_AGENT) == NULL)
     {
         struct timespec now;
@@ -297,6 +315,7 @@ publish_logins(bool committed)
     names_bytes = 0;
     names_count = 0;
     any_role_changed = false;
+    ran_role_statement = false;
     roles = 0;
     changed_role = 0;
 }

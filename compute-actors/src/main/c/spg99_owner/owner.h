@@ -45,7 +45,7 @@ begins_with(const char *string, const char *prefix)
 
 /*** support.c ***/
 
-/* Whether the current user has the privileges of the database's owner. */
+/* Whether the current user has the privileges of the tenant's user. */
 bool is_owner(void);
 
 /* Whether the server has this extension's control file. */
@@ -101,6 +101,7 @@ void distrust_stored_parameters(void);
 void watch_role_cache(void);
 void on_role_access(ObjectAccessType access, Oid role);
 void note_changed_role(void);
+void note_role_statement(void);
 void note_any_role_changed(void);
 void commit_prepared(Utility *utility);
 void publish_logins(bool committed);

@@ -139,7 +139,7 @@ distrust_stored_parameters(void)
         if ((parameter->flags & GUC_CUSTOM_PLACEHOLDER) != 0 && is_stored(parameter->reset_source))
         {
             parameter->scontext = parameter->reset_scontext = PGC_USERSET;
-            parameter->srole = parameter->reset_srole = database_owner();
+            parameter->srole = parameter->reset_srole = tenant_user();
         }
     }
     pfree(all);

@@ -17,7 +17,7 @@
 #define FILES "The server's files are not available. Send data through the client: \\copy, \\lo_import or \\lo_export."
 #define NO_REPLICATION                                                                                                 \
     "With the database's setting logical_replication on, the owner has the attribute REPLICATION and can grant it."
-#define PUBLISH_ALL "The database's owner can do this with the setting logical_replication on. "
+#define PUBLISH_ALL "The tenant's user can do this with the setting logical_replication on. "
 #define ONE_TABLESPACE                                                                                                 \
     "Storage grows by itself, and there is one kind of it. Leave the tablespace out, or dump and restore with "       \
     "--no-tablespaces."
@@ -42,8 +42,8 @@ static const struct
     {"must be owner of extension", "An extension belongs to the role that created it. plpgsql is the platform's."},
     {"permission denied to create foreign-data wrapper", "CREATE EXTENSION postgres_fdw or dblink provides one."},
     {"permission denied to alter foreign-data wrapper", "Set the options with CREATE SERVER or ALTER SERVER."},
-    {"permission denied to create event trigger", "Create it as the database's owner."},
-    {"permission denied to change owner of event trigger", "Use ALTER EVENT TRIGGER as the database's owner."},
+    {"permission denied to create event trigger", "Create it as the tenant's user."},
+    {"permission denied to change owner of event trigger", "Use ALTER EVENT TRIGGER as the tenant's user."},
     {"only superuser can define a leakproof function", "Leave out LEAKPROOF."},
     {"must be superuser to create a cast WITHOUT FUNCTION", "Create the cast WITH INOUT or WITH FUNCTION."},
     {"must be superuser to create a base type", "Use a domain, or a composite, enum or range type."},
@@ -51,28 +51,28 @@ static const struct
      PUBLISH_ALL "Otherwise name the tables with FOR TABLE, or restore with --no-publications."},
     {"must be superuser to add or set schemas",
      PUBLISH_ALL "Otherwise name the tables with ADD TABLE, or restore with --no-publications."},
-    {"permission denied to create subscription", "Create it as the database's owner."},
+    {"permission denied to create subscription", "Create it as the tenant's user."},
     {"password_required=false is superuser-only", "Put the password into the connection string."},
     {"permission denied to use replication slots", NO_REPLICATION},
     {"permission denied to start WAL sender", NO_REPLICATION},
     {"permission denied to set parameter \"session_replication_role\"",
-     "The database's owner can set it, and can GRANT SET ON PARAMETER session_replication_role to other roles."},
+     "The tenant's user can set it, and can GRANT SET ON PARAMETER session_replication_role to other roles."},
     {"permission denied to set parameter \"spg99.",
      "This prefix is the platform's. PATCH /v2/tenants/{tenant}/dbs/{database} sets a database's pool_mode."},
     {"permission denied to set parameter",
-     "The database's owner can set and store parameters of its own, those with the context \"user\" in pg_settings, "
+     "The tenant's user can set and store parameters of its own, those with the context \"user\" in pg_settings, "
      "session_replication_role and log_min_duration_statement. The platform sets the others."},
-    {"permission denied for parameter", "The database's owner can grant SET on session_replication_role only."},
+    {"permission denied for parameter", "The tenant's user can grant SET on session_replication_role only."},
     {"permission denied to alter setting", "Use ALTER DATABASE ... SET, which applies to all roles."},
     {"permission denied to set session authorization", RESTORE_AS_OWNER},
     {"must be able to SET ROLE", RESTORE_AS_OWNER},
     {"permission denied to grant role \"pg_",
-     "The database's owner can grant pg_monitor, pg_read_all_data and pg_write_all_data, and privileges on objects."},
-    {"permission denied to create role", "Create it as the database's owner."},
+     "The tenant's user can grant pg_monitor, pg_read_all_data and pg_write_all_data, and privileges on objects."},
+    {"permission denied to create role", "Create it as the tenant's user."},
     {"permission denied to alter role",
-     "The database's owner can alter the roles that it has created. The platform manages the owner's own attributes."},
+     "The tenant's user can alter the roles that it has created. The platform manages that user's own attributes."},
     {"permission denied to change owner of database",
-     "The tenant's user stays the owner. Use GRANT ... ON DATABASE, or restore with --no-owner."},
+     "Change it as the tenant's user, or as a role with CREATEDB."},
     {"permission denied to execute CHECKPOINT", "Leave it out: a commit is durable when it returns."},
     {"permission denied to terminate process", OWN_SESSIONS},
     {"permission denied to cancel query", OWN_SESSIONS},
@@ -247,7 +247,7 @@ check_alter_role(const AlterRoleStmt *statement)
 {
     check_attributes(statement->options);
     if (find_role_option(statement->options, "password") != NULL &&
-        get_rolespec_oid(statement->role, true) == database_owner())
+        get_rolespec_oid(statement->role, true) == tenant_user())
         refuse("change the password of the database's owner",
                "All databases of the tenant share this password. Change it with 'spg99 tenant rotate' or "
                "POST /v2/tenants/{tenant}/credentials/rotate.");

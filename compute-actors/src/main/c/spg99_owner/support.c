@@ -8,7 +8,7 @@
 bool
 is_owner(void)
 {
-    return has_privs_of_role(GetUserId(), database_owner());
+    return has_privs_of_role(GetUserId(), tenant_user());
 }
 
 bool

@@ -96,6 +96,11 @@ public enum DatabaseSetting {
             GUARDED_WHEN_ON,
             new Guard("can_delete", "lets SQL drop the database"),
             new OldestFormat(7)),
+    SHARED_ROLES(
+            new ValueType.Flag(),
+            "false",
+            "Whether it has the roles of the tenant's database postgres.",
+            new OldestFormat(8)),
     PROTECTED(
             new ValueType.Flag(),
             "false",

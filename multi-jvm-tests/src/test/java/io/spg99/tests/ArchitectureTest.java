@@ -89,7 +89,7 @@ class ArchitectureTest {
                     "control-api",
                     "lifecycle.http lifecycle.sql lifecycle.scrub lifecycle.catalog lifecycle.job lifecycle.diff"
                             + " lifecycle.table lifecycle.audit lifecycle.group lifecycle.sibling lifecycle.follow"
-                            + " lifecycle.operation",
+                            + " lifecycle.operation lifecycle.role",
                     ACTORS_AND_BELOW),
             new MavenModule(
                     "operations",

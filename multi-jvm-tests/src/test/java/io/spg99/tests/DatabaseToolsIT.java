@@ -16,6 +16,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tools that create, copy, list and drop databases work with nothing but a tenant's login. */
 @Slow
@@ -79,12 +81,25 @@ class DatabaseToolsIT {
     void pgDumpallAndVacuumdbVisitEveryDatabaseAndPgRestoreCreatesOne() throws Exception {
         assumePostgres17();
         tenant.execute("app", "CREATE DATABASE second LOCALE 'de-DE'", "CREATE TABLE first_table ()");
-        tenant.execute("second", "CREATE TABLE second_table AS SELECT 2");
+        tenant.execute(
+                "second",
+                "CREATE TABLE second_table AS SELECT 2",
+                "CREATE USER reader PASSWORD 'pw'",
+                "GRANT SELECT ON second_table TO reader");
+        tenant.execute(
+                "app", "CREATE USER web", "ALTER DATABASE second OWNER TO web", "ALTER ROLE web SET work_mem = '7MB'");
 
         run("pg_dumpall --no-role-passwords --file all.sql");
         String dump = Files.readString(directory.resolve("all.sql"));
         assertTrue(dump.contains("first_table") && dump.contains("second_table"), dump);
         assertFalse(dump.contains("spg99-agent"), dump);
+        for (String line : List.of(
+                "CREATE ROLE reader;",
+                "CREATE ROLE web;",
+                "ALTER ROLE web SET work_mem",
+                "ALTER DATABASE second OWNER TO web;")) {
+            assertTrue(dump.contains(line), line + dump);
+        }
         String vacuumed = run("vacuumdb --all --analyze-only 2>/dev/null");
         for (String database : List.of("app", "postgres", "second")) {
             assertTrue(vacuumed.contains("\"" + database + "\""), vacuumed);
@@ -92,16 +107,23 @@ class DatabaseToolsIT {
 
         run("pg_dump -Fc -f second.dump second; pg_restore --exit-on-error -C -c --if-exists -d app second.dump");
         assertEquals("2", tenant.query("second", "TABLE second_table"));
+        assertEquals(
+                "2",
+                run("PGUSER=reader.$PGUSER PGPASSWORD=pw psql -XAtc 'TABLE second_table' second 2>/dev/null")
+                        .strip());
         assertEquals("de-DE", tenant.get("second").body().path("locale").asText());
     }
 
-    @Test
-    void djangoRunsItsTestsInParallel() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void djangoRunsItsTestsInParallel(boolean asRoleWithCreatedb) throws Exception {
         assumeTrue(
                 Program.succeeds("/usr/bin/python3", "-c", "import django, psycopg2"),
                 "Django is not installed: run .ci/install");
 
-        String output = run("""
+        tenant.execute("app", "CREATE USER web CREATEDB PASSWORD 'pw'");
+
+        String output = run((asRoleWithCreatedb ? "export PGUSER=web.$PGUSER PGPASSWORD=pw\n" : "") + """
                 /usr/bin/python3 -m django startproject mysite .
                 cat "$CLIENTS/python/django_project/database.py" >>mysite/settings.py
                 cp "$CLIENTS/python/django_project/tests.py" .

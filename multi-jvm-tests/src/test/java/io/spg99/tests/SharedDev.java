@@ -20,7 +20,8 @@ final class SharedDev implements ParameterResolver, AfterAllCallback {
 
         Running() throws IOException {
             directory = DevProcess.temporaryDirectory();
-            dev = DevProcess.start(directory.resolve("data"));
+            // The wrong passwords of one class would otherwise delay the logins of the next.
+            dev = DevProcess.start(directory.resolve("data"), "-Dspg99.gateway.login-backoff.free-failures=1000000");
         }
 
         @Override

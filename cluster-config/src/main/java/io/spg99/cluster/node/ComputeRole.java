@@ -8,6 +8,7 @@ import io.spg99.cluster.system.TimelineDeletion;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.replica.ReplicaHost;
 import io.spg99.compute.replica.ReplicaPlacement;
+import io.spg99.compute.role.SharedRoles;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -32,6 +33,8 @@ import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.RoutineCommits;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.role.CatalogRoles;
+import io.spg99.lifecycle.role.RoleListener;
 import io.spg99.storage.history.HistoryClient;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
@@ -131,6 +134,10 @@ final class ComputeRole {
     /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
     ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, Drain drain) {
         routine = catalog.metrics()::onlyBatchesSince;
+        SharedRoles roles = storage.compute().orElseThrow().roles();
+        roles.use(new CatalogRoles(
+                catalog, RoleListener.all(node.system()), format -> NodeList.membersWithout(node.system(), format)));
+        node.spawn(RoleListener.create(roles), "role-listener");
         ShardedDatabases databases = ShardedDatabases.host(
                 node.system(),
                 services.with(

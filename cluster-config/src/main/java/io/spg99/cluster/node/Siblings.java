@@ -1,9 +1,13 @@
 package io.spg99.cluster.node;
 
+import io.spg99.compute.sibling.SiblingAnswer;
+import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingService;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.sibling.SiblingClient;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.Member;
@@ -15,7 +19,23 @@ final class Siblings {
     private Siblings() {}
 
     static SiblingService client(ActorSystem<?> system) {
-        return new SiblingClient(system, () -> controlNodesAreOlder(Cluster.get(system)));
+        SiblingService client = new SiblingClient(system, () -> controlNodesAreOlder(Cluster.get(system)));
+        return (request, wanted) -> request.concernsRoles() && NodeList.hasMemberWithout(system, Feature.SHARED_ROLES)
+                ? CompletableFuture.completedStage(duringUpgrade(request))
+                : client.ask(request, wanted);
+    }
+
+    /** An older control node would take a role's statement for one of the tenant's user. */
+    private static SiblingAnswer duringUpgrade(SiblingRequest request) {
+        return switch (request.kind()) {
+            case LIST -> SiblingAnswer.DONE;
+            case LIST_ROLES -> SiblingAnswer.ofRoles("[]", Optional.empty());
+            default ->
+                SiblingAnswer.error(
+                        "42501",
+                        "permission denied to create or change other databases",
+                        "Only the tenant's user can do this until the platform's upgrade is complete.");
+        };
     }
 
     private static boolean controlNodesAreOlder(Cluster cluster) {

@@ -72,7 +72,13 @@ class SettingsFileTest {
         assertEquals("s3", all.getString("spg99.object-storage.kind"));
         assertEquals(Duration.ofSeconds(30), all.getDuration("spg99.gateway.wake-timeout"));
         assertEquals(
-                List.of("gateway", "reads-format-3", "reads-format-5", "knows-safekeeper-groups", "reads-format-7"),
+                List.of(
+                        "gateway",
+                        "reads-format-3",
+                        "reads-format-5",
+                        "knows-safekeeper-groups",
+                        "reads-format-7",
+                        "reads-format-8"),
                 all.getStringList("pekko.cluster.roles"));
     }
 

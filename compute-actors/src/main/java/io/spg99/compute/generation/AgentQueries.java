@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.slot.SlotSetup;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
@@ -130,7 +131,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
      * @param repair whether to first restore the access of an owner role that has locked itself out
      */
     StepResult.LoginsRead readLogins(
-            GenerationSpec spec, WriterAddress writer, LoginReader.Position from, boolean repair)
+            GenerationSpec spec, WriterAddress writer, ServerRoles roles, LoginReader.Position from, boolean repair)
             throws IOException, SQLException {
         Path socket = socket(writer);
         try (Connection connection = AgentSession.open(socket)) {
@@ -140,7 +141,8 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
                 }
                 disableRefusingLoginTriggers(spec, () -> AgentSession.open(socket, spec.databaseName(), ""));
             }
-            LoginReader.Batch batch = LoginReader.read(connection, run.pgdata(spec), from);
+            LoginReader.Batch batch =
+                    LoginReader.read(connection, run.pgdata(spec), from, () -> roles.syncChanges(connection, socket));
             return new StepResult.LoginsRead(
                     batch, Subscriptions.runIfEnabled(connection), Subscriptions.attached(connection));
         }

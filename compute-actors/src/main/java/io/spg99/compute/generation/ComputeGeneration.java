@@ -403,11 +403,12 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         become(CONFIGURING, "recovery ended at " + startup.recovery().end());
         setDeadline(node.settings().configureDeadline());
         server.acceptsAt(writer);
-        owner.tell(new GenerationEvent.Accepting(spec.generation(), writer));
-        if (startup.needsConfiguration()) {
-            startup.configure();
-        } else {
+        owner.tell(new GenerationEvent.Accepting(
+                spec.generation(), writer, !server.roles().isCurrent()));
+        if (startup.serveIfConfigured()) {
             serve();
+        } else {
+            startup.configure();
         }
     }
 
@@ -571,6 +572,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         shutdown.begin(cause);
         memory.onEnding(cause instanceof Cause.Requested);
         become(ENDING, cause.reason());
+        server.closeRoles();
         steps.interrupt();
         setDeadline(INTERRUPT_DEADLINE);
     }
@@ -595,6 +597,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private Behavior<GenerationCommand> onPostStop() {
         memory.release();
+        server.closeRoles();
         admission.release();
         shutdown.onActorStopped();
         return this;

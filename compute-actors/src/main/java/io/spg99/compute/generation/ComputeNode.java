@@ -4,6 +4,8 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.limit.LimitsLibrary;
+import io.spg99.compute.role.ServerRoles;
+import io.spg99.compute.role.SharedRoles;
 import io.spg99.compute.sibling.RequestFiles;
 import io.spg99.compute.sibling.SiblingService;
 import io.spg99.compute.source.SourcePolicy;
@@ -59,6 +61,8 @@ public class ComputeNode implements AutoCloseable {
     private final ServerProvisioner provisioner;
     private final SourceService sources;
     private final RequestFiles siblingRequests;
+    private final SharedRoles roles;
+    private final RunDirectory runDirectory;
     private final Predicate<InetSocketAddress> isOwnServer;
 
     /**
@@ -94,7 +98,7 @@ public class ComputeNode implements AutoCloseable {
             ComputeSettings settings,
             Confinement confinement)
             throws IOException {
-        RunDirectory runDirectory = new RunDirectory(run, user);
+        this.runDirectory = new RunDirectory(run, user);
         this.blocking = blocking;
         this.clock = clock;
         this.settings = settings;
@@ -138,6 +142,7 @@ public class ComputeNode implements AutoCloseable {
         ServerConfiguration configuration = new ServerConfiguration(settings, user, preloaded, memory, tlsFiles);
 
         this.siblingRequests = new RequestFiles(user, blocking);
+        this.roles = new SharedRoles(user, blocking);
         this.logs = new ServerLogs(runDirectory, programs.directories(), clock, siblingRequests);
         this.launcher = new PostgresLauncher(
                 programs,
@@ -213,6 +218,21 @@ public class ComputeNode implements AutoCloseable {
     /** Before this is called, each server behaves as if its tenant had no other database. */
     public void reachSiblingsThrough(SiblingService service) {
         siblingRequests.use(service);
+    }
+
+    public SharedRoles roles() {
+        return roles;
+    }
+
+    /** The system database must start without the catalog, which it holds. */
+    ServerRoles openRoles(GenerationSpec spec, Runnable loginsChanged) {
+        SharedRoles.Server server = new SharedRoles.Server(
+                spec.databaseId(),
+                spec.roleName(),
+                spec.base().timeline().value(),
+                runDirectory.pgdata(spec),
+                loginsChanged);
+        return spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID) ? roles.none(server) : roles.open(server);
     }
 
     /** Whether cgroups enforce a profile's CPU and memory here. {@link MemoryLimit} applies either way. */

@@ -39,8 +39,16 @@ public sealed interface GenerationEvent extends ComputeMessage {
      */
     record MoveWanted(int generation, long bytes) implements GenerationEvent {}
 
-    /** PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach. */
-    record Accepting(int generation, WriterAddress writer) implements GenerationEvent {}
+    /**
+     * PostgreSQL ended recovery on its TLI and takes connections: the Safekeepers may attach.
+     *
+     * @param changesRoles whether the agent still has to apply shared roles; an earlier release does not send it
+     */
+    record Accepting(int generation, WriterAddress writer, boolean changesRoles) implements GenerationEvent {
+        public Accepting(int generation, WriterAddress writer) {
+            this(generation, writer, false);
+        }
+    }
 
     /**
      * The managed configuration holds (role, database, guard). Together with the quorum's Following this makes the

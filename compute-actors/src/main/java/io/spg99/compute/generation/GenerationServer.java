@@ -1,9 +1,11 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.role.ServerRoles;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /** A generation's PostgreSQL server: its current process, and its address once recovery is verified. */
 final class GenerationServer {
@@ -15,6 +17,9 @@ final class GenerationServer {
 
     /** Present from CONFIGURING on. */
     private Optional<WriterAddress> address = Optional.empty();
+
+    /** Present once the data directory exists. */
+    private Optional<ServerRoles> roles = Optional.empty();
 
     GenerationServer(GenerationContext context) {
         this.context = context;
@@ -43,6 +48,21 @@ final class GenerationServer {
         PostgresProcess exited = process.orElseThrow();
         process = Optional.empty();
         return exited;
+    }
+
+    void openRoles() {
+        ActorRef<GenerationCommand> self = context.self();
+        roles = Optional.of(
+                context.node().openRoles(context.spec(), () -> self.tell(InternalCommand.LoginsChanged.INSTANCE)));
+    }
+
+    ServerRoles roles() {
+        return roles.orElseThrow();
+    }
+
+    /** The server follows the shared roles no longer. */
+    void closeRoles() {
+        roles.ifPresent(context.node().roles()::close);
     }
 
     void acceptsAt(WriterAddress verified) {

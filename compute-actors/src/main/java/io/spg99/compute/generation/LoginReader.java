@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Reads a server's logins in batches that fit into a message between nodes. A session that has changed logins leaves a
+ * Reads the logins of a server's own roles in batches that fit into a message between nodes. A session that has changed logins leaves a
  * file with the roles' names, and waits until the file is deleted; {@code spg99_owner/logins.c} has the format. Every
  * method blocks.
  */
@@ -45,9 +45,8 @@ final class LoginReader {
     /** What the serializer adds to a login's name and verifier. */
     private static final int BYTES_PER_LOGIN = 40;
 
-    private static final String NAMED = RoleLogin.SELECT + "AND rolname = ANY (?::name[]) ORDER BY rolname";
-    private static final String PAGE =
-            RoleLogin.SELECT + "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
+    private static final String NAMED = "AND rolname = ANY (?::name[]) ORDER BY rolname";
+    private static final String PAGE = "AND rolname > ?::name ORDER BY rolname LIMIT " + (MAX_PAGE_LOGINS + 1);
 
     /** What to read next. */
     sealed interface Position {
@@ -71,15 +70,24 @@ final class LoginReader {
      */
     record Batch(LoginScope scope, List<Login> logins, List<Path> files, Optional<Position> next, boolean full) {}
 
+    /** Passes the changes of shared roles on, for which the same sessions wait. */
+    interface SharedChanges {
+        void publish() throws IOException, SQLException;
+    }
+
     private LoginReader() {}
 
     /** The files are listed before the roles are read, so the batch has everything that their sessions committed. */
-    static Batch read(Connection connection, Path pgdata, Position position) throws IOException, SQLException {
-        return switch (position) {
-            case Position.Changes changes -> readChanges(connection, changeFiles(pgdata));
-            case Position.Page page ->
-                readPage(connection, page.after(), page.after().isEmpty() ? changeFiles(pgdata) : page.files());
-        };
+    static Batch read(Connection connection, Path pgdata, Position position, SharedChanges shared)
+            throws IOException, SQLException {
+        if (position instanceof Position.Page page && !page.after().isEmpty()) {
+            return readPage(connection, page.after(), page.files());
+        }
+        List<Path> files = changeFiles(pgdata);
+        if (position instanceof Position.Page || !files.isEmpty()) {
+            shared.publish();
+        }
+        return position instanceof Position.Page ? readPage(connection, "", files) : readChanges(connection, files);
     }
 
     /** Lets the sessions continue that wait for these files. */
@@ -113,7 +121,7 @@ final class LoginReader {
             roles.addAll(names);
             taken++;
         }
-        try (PreparedStatement query = connection.prepareStatement(NAMED)) {
+        try (PreparedStatement query = connection.prepareStatement(RoleLogin.selectOwn(connection) + NAMED)) {
             query.setArray(1, connection.createArrayOf("text", roles.toArray(String[]::new)));
             LoginScope scope = LoginScope.named(List.copyOf(roles));
             boolean full = taken < files.size() || taken == MAX_FILES;
@@ -132,7 +140,7 @@ final class LoginReader {
     }
 
     private static Batch readPage(Connection connection, String after, List<Path> files) throws SQLException {
-        try (PreparedStatement query = connection.prepareStatement(PAGE)) {
+        try (PreparedStatement query = connection.prepareStatement(RoleLogin.selectOwn(connection) + PAGE)) {
             query.setString(1, after);
             List<Login> found = logins(query);
             List<Login> page = found.subList(0, fitting(found));

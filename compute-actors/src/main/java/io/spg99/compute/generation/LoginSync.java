@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.generation.LoginReader.Batch;
 import io.spg99.compute.generation.LoginReader.Position;
+import io.spg99.compute.role.ServerRoles;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.util.List;
@@ -179,6 +180,7 @@ final class LoginSync {
         boolean repair = repairWanted;
         repairWanted = false;
         WriterAddress address = server.address();
-        context.steps().start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, from, repair));
+        ServerRoles roles = server.roles();
+        context.steps().start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, roles, from, repair));
     }
 }

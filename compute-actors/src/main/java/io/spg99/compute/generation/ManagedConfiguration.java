@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What must hold inside every server: the tenant's database has its name and its locale, and the tenant's role owns it,
- * without power over the server. This reads first and changes only what differs, because a commit waits for two
+ * What must hold inside every server: the tenant's database has its name and its locale, and the tenant's role has its
+ * owner's rights, without power over the server. This reads first and changes only what differs, because a commit waits for two
  * Safekeepers.
  */
 final class ManagedConfiguration {
@@ -45,7 +45,7 @@ final class ManagedConfiguration {
     /** Turns off triggers and foreign keys for a load. It reaches only tables that the owner could alter anyway. */
     private static final String REPLICATION_ROLE = "session_replication_role";
 
-    /** The library spg99_owner limits where subscriptions connect to. */
+    /** The library spg99_owner limits where subscriptions connect to. This role also identifies the tenant's role. */
     private static final String SUBSCRIBE = "pg_create_subscription";
 
     /** Returns one row, in which role_holds is NULL if the role does not exist. */
@@ -58,11 +58,15 @@ final class ManagedConfiguration {
                            AND has_parameter_privilege(r.oid, '%s', 'SET WITH GRANT OPTION')
                            AND pg_has_role(r.oid, '%s', 'USAGE')
                       FROM pg_authid r WHERE rolname = ?) AS role_holds,
-                   pg_get_userbyid(datdba) = ? AND datallowconn AND NOT datistemplate AND datconnlimit <> 0
-                       AND has_database_privilege(datdba, d.oid, 'CONNECT') AS database_holds,
+                   EXISTS (SELECT FROM pg_authid r WHERE rolname = ? AND pg_has_role(r.oid, datdba, 'USAGE')
+                           AND has_database_privilege(r.oid, d.oid, 'CONNECT'))
+                       AND datallowconn AND NOT datistemplate AND datconnlimit <> 0 AS database_holds,
                    datname,
-                   (SELECT rolname FROM pg_authid r WHERE r.oid = datdba AND NOT rolsuper) AS owner
-            FROM pg_database d ORDER BY d.oid LIMIT 1
+                   (SELECT rolname FROM pg_authid r WHERE r.oid = tenant AND NOT rolsuper) AS owner,
+                   (SELECT rolname FROM pg_authid r WHERE r.oid = datdba AND r.oid <> tenant AND NOT rolsuper) AS other_owner
+            FROM pg_database d,
+                 LATERAL (SELECT coalesce(min(member), datdba) AS tenant FROM pg_auth_members WHERE roleid = '%s'::regrole) t
+            ORDER BY d.oid LIMIT 1
             """.formatted(
                     Stream.concat(Stream.of(MONITOR), TO_GIVE.stream())
                             .map(role -> "'" + role + "'::regrole")
@@ -70,6 +74,7 @@ final class ManagedConfiguration {
                     1 + TO_GIVE.size(),
                     SLOW_STATEMENTS,
                     REPLICATION_ROLE,
+                    SUBSCRIBE,
                     SUBSCRIBE);
 
     /** Tools look for CREATEDB before they create a database. The libraries never let PostgreSQL create one itself. */
@@ -146,14 +151,18 @@ final class ManagedConfiguration {
                     changes.add(TenantDatabase.rename(databaseName));
                 }
                 if (!row.getBoolean("database_holds")) {
-                    changes.addAll(databaseChanges(quote(databaseName), quote(roleName), owner.isPresent()));
+                    changes.addAll(databaseChanges(
+                            quote(databaseName),
+                            quote(roleName),
+                            owner.isPresent(),
+                            Optional.ofNullable(row.getString("other_owner"))));
                 }
                 return changes;
             }
         }
     }
 
-    /** @param owner the role that owns the database, unless that is still the superuser */
+    /** @param owner the role of the tenant that has had the database, if there is one */
     private static List<String> roleChanges(Found found, String role, Optional<String> owner) {
         if (found == Found.HOLDS) {
             return List.of();
@@ -181,8 +190,12 @@ final class ManagedConfiguration {
                 TenantDatabase.REFRESH_COLLATION);
     }
 
-    private static List<String> databaseChanges(String database, String role, boolean hadOwner) {
-        String setOwner = "ALTER DATABASE " + database + " OWNER TO " + role;
+    /** @param otherOwner the role to which the tenant has given the database */
+    private static List<String> databaseChanges(
+            String database, String role, boolean hadOwner, Optional<String> otherOwner) {
+        String setOwner = otherOwner
+                .map(owner -> "GRANT " + quote(owner) + " TO " + role + " WITH INHERIT TRUE, SET TRUE")
+                .orElse("ALTER DATABASE " + database + " OWNER TO " + role);
         if (!hadOwner) {
             return List.of(setOwner);
         }

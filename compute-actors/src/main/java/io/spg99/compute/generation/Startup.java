@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.Estate;
+import io.spg99.compute.role.ServerRoles;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
@@ -101,6 +102,7 @@ final class Startup {
         ServerProvisioner.Directory directory = provisioned.directory();
         recordPhase("image", provisioned.took());
         port = directory.port();
+        server.openRoles();
         dataFiles = Optional.of(context.steps()
                 .run(Step.FILES, () -> node.files().writeDataFiles(spec, directory.files())));
         fetchWalIfPossible();
@@ -166,18 +168,29 @@ final class Startup {
         });
     }
 
-    boolean needsConfiguration() {
+    /** Returns false if {@link #configure} must run first. */
+    boolean serveIfConfigured() {
+        return !needsConfiguration()
+                && server.roles().serveIfCurrent(server.address().socket().orElseThrow());
+    }
+
+    private boolean needsConfiguration() {
         return spec.logical() || spec.configured() != spec.wantedVersion() || beginsSegment();
     }
 
     void configure() {
         WriterAddress address = server.address();
         boolean switchSegment = beginsSegment();
+        boolean managed = needsConfiguration();
+        ServerRoles roles = server.roles();
         context.steps().run(Step.CONFIGURE, () -> {
-            node.queries().configure(spec, address, node.files().walHold(spec));
+            if (managed) {
+                node.queries().configure(spec, address, node.files().walHold(spec));
+            }
             if (switchSegment) {
                 node.queries().switchWalSegment(address);
             }
+            roles.serve(address.socket().orElseThrow());
         });
     }
 

@@ -2,7 +2,6 @@ package io.spg99.compute.sibling;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.compute.sibling.SiblingAnswer.Message;
@@ -23,8 +22,8 @@ import java.util.stream.Stream;
  *
  * <pre>
  * request  kind, database, and a name and a value for each option
- * answer   SQLSTATE, message, detail, hint, the databases as JSON, and for each sibling its OID, name, size and
- *          whether SQL manages it
+ * answer   SQLSTATE, message, detail, hint, the roles or the caller's database as JSON, and for each sibling its OID,
+ *          name, size, whether SQL manages it, its owner, and its JSON object without the opening brace
  * </pre>
  *
  * The keys of the JSON objects are the columns of {@code pg_database} and {@code pg_stat_activity}.
@@ -60,8 +59,7 @@ final class RequestCodec {
     /** @param databaseId the database that has asked; its server knows all of its columns but one */
     static byte[] write(SiblingAnswer answer, String databaseId) {
         Message message = answer.message().orElse(NO_MESSAGE);
-        ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-        ObjectNode own = rows.addObject();
+        ObjectNode own = JsonNodeFactory.instance.objectNode();
         List<String> index = new ArrayList<>();
         Set<Integer> taken = new HashSet<>();
         for (Sibling sibling : answer.databases()) {
@@ -73,16 +71,23 @@ final class RequestCodec {
             while (!taken.add(oid)) {
                 oid = oidOf(oid + 1);
             }
-            describe(rows.addObject(), sibling, oid);
+            ObjectNode row = JsonNodeFactory.instance.objectNode();
+            describe(row, sibling, oid);
             index.addAll(List.of(
                     Integer.toString(oid),
                     sibling.name(),
                     Long.toString(sibling.bytes()),
-                    Boolean.toString(sibling.managed())));
+                    Boolean.toString(sibling.managed()),
+                    sibling.owner().orElse(""),
+                    row.toString().substring(1)));
         }
         return Stream.concat(
                         Stream.of(
-                                message.sqlState(), message.text(), message.detail(), message.hint(), rows.toString()),
+                                message.sqlState(),
+                                message.text(),
+                                message.detail(),
+                                message.hint(),
+                                answer.roles().orElse(own.toString())),
                         index.stream())
                 .map(field -> field.replace("\0", "") + '\0')
                 .collect(Collectors.joining())

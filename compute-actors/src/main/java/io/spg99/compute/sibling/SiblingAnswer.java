@@ -8,8 +8,9 @@ import java.util.Optional;
  *
  * @param message   the error or the notice that the session gets
  * @param databases the tenant's databases in the order of their names, if the request asked for them
+ * @param roles     rows of {@code pg_roles} as a JSON array, if the request asked for them
  */
-public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) {
+public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, Optional<String> roles) {
 
     public static final SiblingAnswer DONE = new SiblingAnswer(Optional.empty(), List.of());
 
@@ -27,6 +28,7 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) 
      * @param icuLocale empty if the database sorts by code point
      * @param managed   whether SQL may drop it, rename it and end its sessions
      * @param bytes     what its present state takes in object storage
+     * @param owner     the role that owns it, unless that is the tenant's user or unknown
      */
     public record Sibling(
             String id,
@@ -35,10 +37,27 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) 
             boolean template,
             boolean allowsConnections,
             boolean managed,
-            long bytes) {}
+            long bytes,
+            Optional<String> owner) {
+        /** The tenant's user owns it. */
+        public Sibling(
+                String id,
+                String name,
+                Optional<String> icuLocale,
+                boolean template,
+                boolean allowsConnections,
+                boolean managed,
+                long bytes) {
+            this(id, name, icuLocale, template, allowsConnections, managed, bytes, Optional.empty());
+        }
+    }
 
     public SiblingAnswer {
         databases = List.copyOf(databases);
+    }
+
+    public SiblingAnswer(Optional<Message> message, List<Sibling> databases) {
+        this(message, databases, Optional.empty());
     }
 
     public static SiblingAnswer of(Message message) {
@@ -47,6 +66,11 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases) 
 
     public static SiblingAnswer of(List<Sibling> databases) {
         return new SiblingAnswer(Optional.empty(), databases);
+    }
+
+    public static SiblingAnswer ofRoles(String json, Optional<String> notice) {
+        return new SiblingAnswer(
+                notice.map(text -> new Message(Message.SUCCESS, text, "", "")), List.of(), Optional.of(json));
     }
 
     public static SiblingAnswer notice(String text, String hint) {

@@ -1,7 +1,10 @@
 package io.spg99.compute.sibling;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What a session asks about another database of its tenant.
@@ -26,12 +29,48 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
         RUN,
         /** Ends the sessions of the database. */
         DISCONNECT,
-        /** Creates {@code postgres} or {@code template1} for a login from the option {@code client}. */
-        OPEN
+        /**
+         * Creates {@code postgres} or {@code template1} for a login from the option {@code client}. For a role's login, the
+         * option {@code verifier} has the SHA-256 of the verifier that it has proved.
+         */
+        OPEN,
+        /** Checks that the role {@code name} may be treated as {@code action} says: create, drop, or rename {@code to}. */
+        ROLE,
+        /** Lists the roles of the other databases. */
+        LIST_ROLES
     }
+
+    /** This option names the session's role, unless that is the tenant's user. */
+    public static final String AS_ROLE = "spg99.role";
+
+    /** This option says whether that role has {@code CREATEDB}. */
+    public static final String CREATEDB = "spg99.createdb";
+
+    private static final String SHARE = "share ";
 
     public SiblingRequest {
         options = Map.copyOf(options);
+    }
+
+    /** Returns the roles of the caller's database to which a statement of the kind {@link Kind#RUN} gives rights. */
+    public List<String> grantees() {
+        return options.keySet().stream()
+                .filter(option -> option.startsWith(SHARE))
+                .map(option -> option.substring(SHARE.length()))
+                .sorted()
+                .toList();
+    }
+
+    /** Whether a release without shared roles would misread it. */
+    public boolean concernsRoles() {
+        return has(AS_ROLE) || kind == Kind.ROLE || kind == Kind.LIST_ROLES;
+    }
+
+    /** Returns the options without those that describe the caller. */
+    public Set<String> statementOptions() {
+        return options.keySet().stream()
+                .filter(option -> !option.equals(AS_ROLE) && !option.equals(CREATEDB))
+                .collect(Collectors.toSet());
     }
 
     public boolean has(String option) {

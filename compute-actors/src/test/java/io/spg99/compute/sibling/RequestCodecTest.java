@@ -60,7 +60,7 @@ class RequestCodecTest {
 
         String[] fields = new String(RequestCodec.write(SiblingAnswer.of(siblings), "caller"), UTF_8).split("\0", -1);
 
-        assertEquals(List.of("one", "1", "two", "2"), List.of(fields[6], fields[7], fields[10], fields[11]));
-        assertNotEquals(fields[5], fields[9]);
+        assertEquals(List.of("one", "1", "two", "2"), List.of(fields[6], fields[7], fields[12], fields[13]));
+        assertNotEquals(fields[5], fields[11]);
     }
 }

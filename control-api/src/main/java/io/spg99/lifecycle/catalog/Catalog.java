@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.gateway.login.TenantDirectory;
+import io.spg99.gateway.wire.SqlError;
+import java.net.SocketAddress;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -174,6 +176,10 @@ public final class Catalog implements AutoCloseable {
         return new SiblingRows(sql, logins);
     }
 
+    public SharedRoleRows roles() {
+        return new SharedRoleRows(sql, logins);
+    }
+
     public KeyBranches keyBranches() {
         return new KeyBranches(sql, logins);
     }
@@ -249,6 +255,16 @@ public final class Catalog implements AutoCloseable {
             @Override
             public CompletionStage<Optional<Tenant>> find(String user, String database) {
                 return logins.find(user, database);
+            }
+
+            @Override
+            public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
+                return logins.whyNotIn(role, database);
+            }
+
+            @Override
+            public void admitted(String user, Tenant role, String database) {
+                logins.admitted(user, role, database);
             }
 
             @Override

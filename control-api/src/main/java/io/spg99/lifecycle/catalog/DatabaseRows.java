@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 
 /** The catalog's table of databases, with their tenants and their last reported state. */
@@ -114,8 +115,18 @@ public final class DatabaseRows implements DatabaseCatalog {
     /** Enters a database that a statement or a login creates. If it is a branch, it gets no password of its own. */
     public CompletionStage<Done> addForSql(
             DatabaseSpec spec, List<String> allowedAddresses, SiblingRows.Attributes attributes) {
-        return insert(
-                spec, allowedAddresses, connection -> SiblingRows.insert(connection, spec.databaseId(), attributes));
+        return addForSql(spec, allowedAddresses, attributes, NewRoles.NONE).thenApply(roles -> Done.getInstance());
+    }
+
+    /** The same with shared roles. Returns the names of those that the statement should mention. */
+    public CompletionStage<List<String>> addForSql(
+            DatabaseSpec spec, List<String> allowedAddresses, SiblingRows.Attributes attributes, NewRoles roles) {
+        AtomicReference<List<String>> mentioned = new AtomicReference<>(List.of());
+        return insert(spec, allowedAddresses, connection -> {
+                    SiblingRows.insert(connection, spec.databaseId(), attributes);
+                    mentioned.set(roles.insert(connection, spec));
+                })
+                .thenApply(done -> mentioned.get());
     }
 
     /** @param further writes further rows of the new database, in the same transaction */
@@ -408,6 +419,11 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     @Override
+    public CompletionStage<List<GenerationEvent.Login>> sharedLoginsOf(String databaseId) {
+        return SharedRoleRows.logins(sql, databaseId);
+    }
+
+    @Override
     public void logged(String databaseId, List<LogLine> lines) {
         logs.add(databaseId, lines);
     }
@@ -423,6 +439,7 @@ public final class DatabaseRows implements DatabaseCatalog {
             Tenants.lockOwnerOf(connection, databaseId);
             boolean wasKept = DeletedRows.wasKept(connection, databaseId);
             RepeatedDeletions.beforePurge(connection, databaseId);
+            SharedRoleRows.beforePurge(connection, databaseId);
             record Removed(String tenantId, boolean wasListed) {}
             Optional<Removed> removed = first(
                     connection,

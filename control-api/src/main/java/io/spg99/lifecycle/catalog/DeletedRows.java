@@ -159,6 +159,10 @@ public final class DeletedRows {
             }
             name(connection, names);
             RepeatedDeletions.afterUndelete(connection, names);
+            update(
+                    connection,
+                    "UPDATE catalog.role_state SET dropped_by = NULL WHERE database_id = ?",
+                    names.databaseId());
             UsageRows.resume(connection, names);
             // The actor's journal keeps the events of the deletion, so older programs can never read it again.
             Migrations.record(connection, Feature.UNDELETE.format());

@@ -22,6 +22,8 @@ public record Feature(String name, Format format) {
     public static final Feature DATABASES_BY_SQL = new Feature("the management of databases by SQL", Format.V7);
     public static final Feature UNDELETE = new Feature("undeleting a database", Format.V7);
 
+    public static final Feature SHARED_ROLES = new Feature("shared roles", Format.V8);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

@@ -20,7 +20,9 @@ public enum Format {
     /** A node without it would look for every timeline in the first Safekeeper group. */
     V6(6, "knows-safekeeper-groups", 12),
     /** A node without it would drop a database's locale, and could not read the event of a rename or a kept deletion. */
-    V7(7, "reads-format-7", 13);
+    V7(7, "reads-format-7", 13),
+    /** A node without it would accept the old password of a shared role, and would not know the new one. */
+    V8(8, "reads-format-8", 15);
 
     private final int number;
     private final String role;

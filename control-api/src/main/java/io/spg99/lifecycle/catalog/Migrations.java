@@ -33,6 +33,8 @@ final class Migrations {
      */
     static final int KEEPS_DELETED = 14;
 
+    static final int NEWEST = Format.V8.catalogVersion();
+
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -52,9 +54,9 @@ final class Migrations {
                 statement.execute("CREATE TABLE IF NOT EXISTS catalog.migration"
                         + " (version integer PRIMARY KEY, applied_at timestamptz NOT NULL DEFAULT now())");
                 int version = version(connection);
-                if (version > KEEPS_DELETED) {
-                    throw new SQLException("catalog is newer than this program: found=" + version + " known="
-                            + KEEPS_DELETED + "; run the newer program");
+                if (version > NEWEST) {
+                    throw new SQLException("catalog is newer than this program: found=" + version + " known=" + NEWEST
+                            + "; run the newer program");
                 }
                 for (int next = version + 1; next <= last; next++) {
                     apply(connection, next);
@@ -82,6 +84,8 @@ final class Migrations {
                     statement.execute(script("deleted.sql"));
                     statement.execute(script("tallies.sql"));
                     statement.execute(script("tenant-tally.sql"));
+                    statement.execute(script("shared-roles.sql"));
+                    statement.execute(script("role-shares.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

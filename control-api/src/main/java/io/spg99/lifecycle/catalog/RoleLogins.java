@@ -96,7 +96,7 @@ final class RoleLogins {
                 READ_ALL + " AND verifier = own_verifier ORDER BY created_at, role", RoleLogins::login, databaseId);
     }
 
-    private static Login login(ResultSet row) throws SQLException {
+    static Login login(ResultSet row) throws SQLException {
         return new Login(row.getString(1), row.getString(2), Optional.ofNullable(row.getObject(3, Long.class)));
     }
 

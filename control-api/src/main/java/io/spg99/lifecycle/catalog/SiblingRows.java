@@ -16,8 +16,10 @@ import org.apache.pekko.Done;
 /** The databases of a tenant, with what statements such as {@code CREATE DATABASE} need to know about them. */
 public final class SiblingRows {
 
+    public static final String POSTGRES = "postgres";
+
     /** Tools log in to these to manage the others. They are created at their first login, and no plan counts them. */
-    public static final List<String> MAINTENANCE = List.of("postgres", "template1");
+    public static final List<String> MAINTENANCE = List.of(POSTGRES, "template1");
 
     private static final String SELECT = """
             SELECT d.spec, d.state, d.view, d.created_at, t.deleting, a.ranges,
@@ -87,6 +89,15 @@ public final class SiblingRows {
     public CompletionStage<List<Entry>> page(DatabaseSpec caller, String afterName, int limit) {
         String where = "WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting' ORDER BY d.name LIMIT " + limit;
         return sql.query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName);
+    }
+
+    /** The same, of the databases that have this shared role. */
+    public CompletionStage<List<Entry>> page(DatabaseSpec caller, String roleId, String afterName, int limit) {
+        String where = """
+        WHERE d.tenant_id = ? AND d.name > ? AND d.state <> 'deleting'
+            AND EXISTS (SELECT FROM catalog.database_role r WHERE r.database_id = d.id AND r.id = ? AND %s)
+        ORDER BY d.name LIMIT %d""".formatted(SharedRoleRows.IS_NOT_HIDDEN, limit);
+        return sql.query(SELECT + where, SiblingRows::entry, caller.tenantId(), afterName, roleId);
     }
 
     private static Entry entry(ResultSet row) throws SQLException {

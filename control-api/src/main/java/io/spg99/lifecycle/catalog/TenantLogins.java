@@ -1,22 +1,17 @@
 package io.spg99.lifecycle.catalog;
 
-import static io.spg99.lifecycle.catalog.Queries.scan;
-
-import io.spg99.gateway.login.AddressRanges;
-import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
-import io.spg99.storage.postgres.LogNames;
+import io.spg99.gateway.wire.SqlError;
 import io.spg99.storage.thread.Delay;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -30,42 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p>While the catalog is away, who is known goes on with the last answer, for a bounded time; who is not waits for its return.
  */
 final class TenantLogins {
-
-    /**
-     * A tenant with the database that the login names, or else a role with the one it is in. Roles of several tenants may have one name: written with
-     * the tenant's, "reader.tnt_...", each is meant alone; without it, the oldest in a database of that name.
-     * A branch's own verifier is read only for the database that the login names.
-     */
-    private static final String TEMPLATE = """
-            (SELECT t.pg_user, t.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', true AS tenant, p.verifier,
-                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
-                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
-                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
-                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id),
-                    EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
-             FROM catalog.tenant t LEFT JOIN catalog.database d ON d.tenant_id = t.id AND %2$s
-             LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = ? AND NOT %1$s
-             WHERE t.pg_user = ? AND NOT t.deleting)
-            UNION ALL
-            (SELECT l.role, l.verifier, t.pg_user, d.name, d.id, d.view ->> 'pool_mode', false, NULL,
-                    (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
-                    EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
-                    d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode', true,
-                    EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)
-             FROM (SELECT ? AS role, ? AS tenant, ? AS database, ? AS name) asked
-             JOIN catalog.database d ON d.name = asked.database
-             JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
-             JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
-                 AND (l.role = asked.name OR t.pg_user = asked.tenant)
-             WHERE (l.valid_until IS NULL OR l.valid_until > now()) AND NOT %1$s
-             ORDER BY t.pg_user = asked.tenant DESC, l.created_at, d.id
-             LIMIT 1)
-            ORDER BY tenant DESC""";
-
-    private static final String WITH_ONE = TEMPLATE.formatted(KeyBranches.IS_OUTDATED, "d.name = ?");
-
-    /** For the empty name, which means all databases of the tenant. */
-    private static final String WITH_ALL = TEMPLATE.formatted(KeyBranches.IS_OUTDATED, "d.name <> ?");
 
     private record Login(String user, String database) {}
 
@@ -99,15 +58,24 @@ final class TenantLogins {
     private final Duration knownFor;
     private final Map<Login, Kept> kept;
 
+    /** The latest plain names that this node has stored. */
+    private final Set<Login> plainNames;
+
     TenantLogins(Sql sql, Clock clock, CatalogSettings settings) {
         this.sql = sql;
         this.clock = clock;
         this.ttl = settings.directoryCacheTtl();
         this.knownFor = settings.directoryCacheKnown();
-        this.kept = new LinkedHashMap<>() {
+        this.kept = bounded(settings.directoryCacheSize());
+        this.plainNames =
+                Collections.synchronizedSet(Collections.newSetFromMap(bounded(settings.directoryCacheSize())));
+    }
+
+    private static <V> Map<Login, V> bounded(int size) {
+        return new LinkedHashMap<>() {
             @Override
-            protected boolean removeEldestEntry(Map.Entry<Login, Kept> eldest) {
-                return size() > settings.directoryCacheSize();
+            protected boolean removeEldestEntry(Map.Entry<Login, V> eldest) {
+                return size() > size;
             }
         };
     }
@@ -201,52 +169,38 @@ final class TenantLogins {
         return new CompletableFuture<Done>().completeOnTimeout(Done.getInstance(), wait, TimeUnit.MILLISECONDS);
     }
 
-    /** One question for both kinds: how long it takes does not tell which users there are. */
     private CompletionStage<Optional<Tenant>> load(Login login) {
-        String user = login.user();
-        String database = login.database();
-        int dot = user.lastIndexOf('.');
-        Object[] values = {
-            database, database, user, user.substring(0, Math.max(0, dot)), user.substring(dot + 1), database, user
-        };
-        String text = database.isEmpty() ? WITH_ALL : WITH_ONE;
-        return sql.transaction(connection -> scan(connection, 0, text, rows -> tenant(rows, login), values));
+        return sql.transaction(connection -> LoginQuery.run(connection, login.user(), login.database()));
     }
 
-    private static Optional<Tenant> tenant(ResultSet rows, Login login) throws SQLException {
-        if (!rows.next()) {
-            return Optional.empty();
+    /** Returns the error for a role whose password is right, if the tenant has the database and that lacks the role. */
+    CompletionStage<Optional<SqlError>> whyNotIn(Tenant role, String database) {
+        return sql.first("""
+        SELECT true FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
+        WHERE t.pg_user = ? AND d.name = ? AND d.state <> 'deleting'""", Queries.FLAG, role.owner(), database)
+                .thenApply(
+                        exists -> exists.map(
+                                any -> new SqlError(
+                                        "28000",
+                                        "role \"%s\" is not permitted to log in to database \"%s\""
+                                                .formatted(role.pgUser(), database),
+                                        "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there.")));
+    }
+
+    /** Keeps a role's plain name with its tenant, also if the role is created again. A failure only delays that. */
+    void admitted(String user, Tenant role, String database) {
+        Database found = role.databases().get(database);
+        if (found == null || role.isOwner() || !user.equals(role.pgUser())) {
+            return;
         }
-        String role = rows.getString(1);
-        String verifier = rows.getString(2);
-        String owner = rows.getString(3);
-        boolean tenant = rows.getBoolean(7);
-        Map<String, Database> databases = new HashMap<>();
-        do {
-            if (login.database().equals(rows.getString(4))) {
-                // The Gateway itself knows only the ID.
-                LogNames.put(rows.getString(5), rows.getString(10), login.database());
-            }
-            if (rows.getString(4) != null) {
-                databases.put(
-                        rows.getString(4),
-                        new Database(
-                                rows.getString(5),
-                                poolMode(rows.getString(6), PoolMode.TRANSACTION),
-                                Optional.ofNullable(rows.getString(8)),
-                                AddressRanges.parse(AllowedAddressRows.ranges(rows, 9)),
-                                rows.getBoolean(11),
-                                rows.getBoolean(12),
-                                poolMode(rows.getString(13), PoolMode.SESSION),
-                                rows.getBoolean(14),
-                                rows.getBoolean(15)));
-            }
-            // Somebody else's role may have a tenant's name: it comes after him, and is not meant.
-        } while (rows.next() && tenant && rows.getBoolean(7));
-        return Optional.of(new Tenant(role, verifier, databases, owner));
-    }
-
-    private static PoolMode poolMode(@Nullable String stored, PoolMode usual) {
-        return Optional.ofNullable(stored).flatMap(PoolMode::parse).orElse(usual);
+        Login login = new Login(user, found.id() + "/" + database);
+        if (plainNames.add(login)) {
+            sql.update("""
+        INSERT INTO catalog.plain_name (role, database, tenant_id) SELECT ?, ?, id FROM catalog.tenant WHERE pg_user = ?
+        ON CONFLICT DO NOTHING""", user, database, role.owner()).exceptionally(failure -> {
+                plainNames.remove(login);
+                return Done.getInstance();
+            });
+        }
     }
 }

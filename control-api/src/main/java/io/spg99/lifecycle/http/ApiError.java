@@ -34,7 +34,8 @@ final class ApiError extends RuntimeException {
         BiFunction<StatusCode, String, ApiError> as =
                 (status, error) -> new ApiError(status, error, String.valueOf(refused.getMessage()), refused.details());
         return switch (refused.kind()) {
-            case INVALID, INVALID_NAME, RESERVED_NAME, IS_TEMPLATE -> as.apply(StatusCodes.BAD_REQUEST, "BadRequest");
+            case INVALID, INVALID_NAME, RESERVED_NAME, IS_TEMPLATE, UNKNOWN_ROLE ->
+                as.apply(StatusCodes.BAD_REQUEST, "BadRequest");
             case FORBIDDEN -> as.apply(StatusCodes.FORBIDDEN, "Forbidden");
             case NOT_FOUND -> as.apply(StatusCodes.NOT_FOUND, "NotFound");
             case NAME_TAKEN, PROTECTED, IN_USE, CONFLICT -> as.apply(StatusCodes.CONFLICT, "Conflict");

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.lifecycle.operation.OperationServices;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.role.RoleListener;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -77,6 +78,7 @@ public final class HttpApi {
                 services.secrets(),
                 new Placement(services.catalog().groups(), services.health().groups()),
                 new JobServices(services, sql, applicationName),
+                RoleListener.all(sql.system()),
                 services.nodes()::membersWithout,
                 () -> services.nodes().all().size() == 1,
                 settings::initialValue,

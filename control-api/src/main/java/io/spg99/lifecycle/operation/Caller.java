@@ -5,7 +5,9 @@ import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.catalog.Tenant;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Who asks for an operation. */
 public sealed interface Caller {
@@ -27,12 +29,25 @@ public sealed interface Caller {
      * A statement of a session.
      *
      * @param database the one that the session is connected to
+     * @param createsDatabases whether its role has {@code CREATEDB}
      * @param repeated whether another control node may have begun the same request, and may have completed it
+     * @param shared takes the names of the roles that the statement has shared with its database
      */
-    record Session(Entry database, String role, String requestId, boolean repeated, Audit audit) implements Caller {
-
+    record Session(
+            Entry database,
+            String role,
+            boolean createsDatabases,
+            String requestId,
+            boolean repeated,
+            Audit audit,
+            Consumer<List<String>> shared)
+            implements Caller {
         public Tenant tenant() {
             return database.tenant();
+        }
+
+        public boolean isTenant() {
+            return role.equals(database.spec().roleName());
         }
     }
 

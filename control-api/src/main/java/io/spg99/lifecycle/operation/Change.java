@@ -35,8 +35,12 @@ public sealed interface Change {
             Optional<Integer> connectionLimit)
             implements Change {}
 
-    /** A statement that must run in the database itself. */
-    record Statement(Target target, String sql) implements Change {}
+    /**
+     * A statement that must run in the database itself.
+     *
+     * @param grantees the roles of the caller's database to which it gives rights
+     */
+    record Statement(Target target, String sql, List<String> grantees) implements Change {}
 
     record Disconnect(Target target) implements Change {}
 }

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.netty.util.NetUtil;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
@@ -19,14 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Changes the settings, the size, the state or the flags of a database. */
 final class ChangeDatabase {
-
-    /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
-    private static final int STATEMENT_LIMIT_MINUTES = 3;
 
     private final OperationServices services;
     private final Catalog catalog;
@@ -41,9 +36,7 @@ final class ChangeDatabase {
 
     CompletionStage<Applied> change(Caller caller, Change request) {
         Use use = use(request);
-        if (caller instanceof Caller.Session session && setsOwnTemplateFlag(session, request)) {
-            Rights.requireOwner(session, use);
-        } else {
+        if (!(caller instanceof Caller.Session session && setsOwnTemplateFlag(session, request))) {
             Rights.require(caller, use);
         }
         return services.targets().find(caller, request.target(), use).thenCompose(found -> switch (request) {
@@ -54,7 +47,8 @@ final class ChangeDatabase {
             case Change.Flags flags ->
                 setFlags(found, flags).thenApply(done -> Applied.of(found.row().shown()));
             case Change.Statement statement ->
-                execute(found, statement.sql())
+                services.sharing()
+                        .run(caller, found, statement)
                         .thenApply(done -> Applied.of(found.row().shown()));
             case Change.Disconnect disconnect -> disconnect(found);
         });
@@ -89,6 +83,10 @@ final class ChangeDatabase {
             BranchKeyRules.requireSettings(key, request.values().keySet());
             request.build().ifPresent(build -> BranchKeyRules.requireField(key, Change.BUILD));
         });
+        return services.sharing().changing(found, request.values(), () -> store(caller, found, request));
+    }
+
+    private CompletionStage<Applied> store(Caller caller, Found found, Change.Settings request) {
         return update(
                 caller,
                 found,
@@ -203,23 +201,11 @@ final class ChangeDatabase {
                         : completedStage(done));
     }
 
-    /** {@link SessionRules} has checked the addresses. The Gateway checks them too, so the session claims an allowed one. */
     private CompletionStage<Boolean> execute(Found found, String sql) {
-        return catalog.allowedAddresses()
-                .of(found.id())
-                .thenCompose(allowed -> services.ownerSessions()
-                        .run(
-                                found.tenant(),
-                                found.row().spec().name(),
-                                allowed.stream()
-                                        .findFirst()
-                                        .map(range -> NetUtil.createInetAddressFromIpAddressString(
-                                                range.replaceFirst("/.*", ""))),
-                                session -> {
-                                    session.execute(sql);
-                                    return true;
-                                })
-                        .orTimeout(STATEMENT_LIMIT_MINUTES, TimeUnit.MINUTES));
+        return services.inDatabase(found.tenant(), found.row().spec(), session -> {
+            session.execute(sql);
+            return true;
+        });
     }
 
     private CompletionStage<Applied> disconnect(Found found) {

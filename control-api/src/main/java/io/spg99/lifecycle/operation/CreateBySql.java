@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.lifecycle.catalog.CatalogConflict;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Attributes;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
@@ -15,6 +16,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.operation.NewDatabase.Created;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.ByteLimit;
@@ -36,7 +38,11 @@ final class CreateBySql {
 
     /** What the new database gets. */
     private record Wanted(
-            NewDatabase request, List<String> addresses, Attributes attributes, Optional<Entry> template) {
+            NewDatabase request,
+            List<String> addresses,
+            Attributes attributes,
+            Optional<Entry> template,
+            Optional<String> owner) {
 
         String name() {
             return request.target().database();
@@ -59,7 +65,10 @@ final class CreateBySql {
         CompletionStage<Wanted> wanted = switch (caller) {
             case Caller.Session session ->
                 template(options.name().orElse(DatabaseNames.DEFAULT_TEMPLATE))
-                        .thenApply(template -> ofSession(session, request, options, template));
+                        .thenCompose(template -> services.sharing()
+                                .requireMayCopy(session, template)
+                                .thenCompose(allowed -> services.sharing().limitsOf(session))
+                                .thenApply(limits -> ofSession(session, request, options, template, limits)));
             case Caller.FirstLogin login ->
                 services.require(Feature.DATABASES_BY_SQL).thenApply(open -> ofLogin(login.widest(), request));
             case Caller.Key holder ->
@@ -87,7 +96,11 @@ final class CreateBySql {
     }
 
     private static Wanted ofSession(
-            Caller.Session session, NewDatabase request, NewDatabase.Template options, Optional<Entry> template) {
+            Caller.Session session,
+            NewDatabase request,
+            NewDatabase.Template options,
+            Optional<Entry> template,
+            Limits ofRole) {
         Entry own = session.database();
         template.ifPresent(source -> {
             SessionRules.requireReachable(own, source, "copy");
@@ -95,7 +108,7 @@ final class CreateBySql {
                     source, Optional.ofNullable(request.settings().get(DatabaseSetting.LOCALE)));
         });
         Map<DatabaseSetting, String> settings = lowerLimits(
-                own.view().limits(),
+                lower(own.view().limits(), ofRole),
                 template.map(source -> source.view().limits()).orElse(Limits.NONE));
         settings.put(DatabaseSetting.SQL_MANAGED, "true");
         request.settings().forEach(settings::putIfAbsent);
@@ -103,7 +116,10 @@ final class CreateBySql {
                 with(request, settings),
                 own.addresses(),
                 new Attributes(Optional.of(session.requestId()), options.isTemplate(), options.allowsConnections()),
-                template);
+                template,
+                options.owner()
+                        .or(() -> Optional.of(session.role()))
+                        .filter(role -> !role.equals(own.spec().roleName())));
     }
 
     /** The database allows what any of the tenant's databases allows, so the client gains nothing that it did not have. */
@@ -118,6 +134,7 @@ final class CreateBySql {
                 with(request, lowerLimits(widest.limits(), defaults)),
                 widest.addresses(),
                 attributes,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -126,11 +143,15 @@ final class CreateBySql {
     }
 
     private static Map<DatabaseSetting, String> lowerLimits(Limits one, Limits other) {
-        Limits lower = new Limits(lower(LimitKind.STORAGE, one, other), lower(LimitKind.WAL_RATE, one, other));
+        Limits lower = lower(one, other);
         Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
         settings.put(DatabaseSetting.MAX_STORAGE_BYTES, LimitKind.STORAGE.format(lower));
         settings.put(DatabaseSetting.MAX_WAL_RATE, LimitKind.WAL_RATE.format(lower));
         return settings;
+    }
+
+    private static Limits lower(Limits one, Limits other) {
+        return new Limits(lower(LimitKind.STORAGE, one, other), lower(LimitKind.WAL_RATE, one, other));
     }
 
     private static Optional<Long> lower(LimitKind kind, Limits one, Limits other) {
@@ -154,17 +175,38 @@ final class CreateBySql {
 
     private CompletionStage<Created> add(Wanted wanted) {
         Optional<DatabaseRow> template = wanted.template().map(Entry::row);
+        // The roles are shared before the template is copied, which may be the database that has them.
         return creations
                 .plan(caller, tenant, wanted.request(), template)
-                .thenCompose(planned -> template.map(row -> services.sources()
-                                .locate(Action.BRANCH, row, Moment.NOW, From.AT)
-                                .thenApply(source -> planned.spec().withFrom(Copy.ofTemplate(source))))
-                        .orElseGet(() -> completedStage(planned.spec())))
-                .thenCompose(spec -> services.catalog()
-                        .databases()
-                        .addForSql(spec, wanted.addresses(), wanted.attributes())
-                        .handle((added, failure) -> failure == null ? complete(spec) : afterFailedAdd(wanted, failure))
-                        .thenCompose(stage -> stage));
+                .thenCompose(planned -> services.sharing()
+                        .ofNew(caller, wanted.owner(), template)
+                        .thenCompose(roles -> withTemplate(
+                                        roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
+                                .thenCompose(spec -> store(wanted, spec, roles))));
+    }
+
+    /** An older node ignores the setting, so it needs no format until a role is shared. */
+    private static DatabaseSpec sharingRoles(DatabaseSpec spec) {
+        return spec.with(StoredSettings.with(spec.tunables(), DatabaseSetting.SHARED_ROLES, "true"));
+    }
+
+    private CompletionStage<DatabaseSpec> withTemplate(DatabaseSpec spec, Optional<DatabaseRow> template) {
+        return template.map(row -> services.sources()
+                        .locate(Action.BRANCH, row, Moment.NOW, From.AT)
+                        .thenApply(source -> spec.withFrom(Copy.ofTemplate(source))))
+                .orElseGet(() -> completedStage(spec));
+    }
+
+    private CompletionStage<Created> store(Wanted wanted, DatabaseSpec spec, NewRoles roles) {
+        return services.catalog()
+                .databases()
+                .addForSql(spec, wanted.addresses(), wanted.attributes(), roles)
+                .handle((shared, failure) -> failure == null
+                        ? complete(spec)
+                                .thenCombine(
+                                        services.sharing().announce(caller, shared), (created, announced) -> created)
+                        : afterFailedAdd(wanted, failure))
+                .thenCompose(stage -> stage);
     }
 
     /** Another request may have taken the name meanwhile. */

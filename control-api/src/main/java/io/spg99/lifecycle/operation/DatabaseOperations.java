@@ -78,6 +78,10 @@ public final class DatabaseOperations {
         return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
     }
 
+    public RoleSharing roles() {
+        return services.sharing();
+    }
+
     /** Returns why the tenant's deleted databases leave no room for a new one, if that is so. It changes nothing. */
     public CompletionStage<Optional<String>> whyNoRoom(Tenant tenant) {
         return services.keptLimit().whyNoRoom(services.catalog(), tenant);

@@ -138,7 +138,9 @@ final class DeleteDatabase {
                 .beforeDrop(session.requestId(), id)
                 .thenCompose(meant -> meant.equals(id)
                         ? drop(row, force)
-                                .thenCompose(applied -> services.awaitDeleted(row.spec())
+                                .thenCompose(applied -> services.sharing()
+                                        .dropped(session, id)
+                                        .thenCompose(noted -> services.awaitDeleted(row.spec()))
                                         .thenCompose(gone -> services.seenByAllGateways())
                                         .thenApply(seen -> Optional.of(applied)))
                         : completedStage(Optional.empty()));

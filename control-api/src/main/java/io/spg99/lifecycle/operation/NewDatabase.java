@@ -31,8 +31,11 @@ public record NewDatabase(
     /** A branch of a timeline that no database has. */
     public record Adopted(Copy timeline) implements Contents {}
 
-    /** What SQL asks for. Without a name, the template is {@code template1}. */
-    public record Template(Optional<String> name, boolean isTemplate, boolean allowsConnections) implements Contents {}
+    /** What SQL asks for. Without a name, the template is {@code template1}. Without an owner, that is the caller. */
+    public record Template(Optional<String> name, Optional<String> owner, boolean isTemplate, boolean allowsConnections)
+            implements Contents {
+        public static final Template PLAIN = new Template(Optional.empty(), Optional.empty(), false, true);
+    }
 
     /** @param isNew false if {@link DatabaseOperations#ensure} has found the database */
     public record Created(DatabaseSpec spec, Applied applied, boolean isNew) {}

@@ -2,16 +2,19 @@ package io.spg99.lifecycle.operation;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.netty.util.NetUtil;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.role.RoleServers;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
@@ -19,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -37,6 +41,7 @@ public record OperationServices(
         Secrets secrets,
         Placement placement,
         OwnerSessions ownerSessions,
+        RoleServers roleServers,
         Function<Format, List<String>> membersWithout,
         BooleanSupplier onlyNode,
         Function<DatabaseSetting, String> initialValue,
@@ -55,8 +60,31 @@ public record OperationServices(
     /** A deletion takes longer only while a Safekeeper or the bucket is unavailable. */
     private static final Duration DELETION_LIMIT = Duration.ofMinutes(2);
 
+    /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
+    private static final int STATEMENT_LIMIT_MINUTES = 3;
+
     Targets targets() {
         return new Targets(catalog);
+    }
+
+    RoleSharing sharing() {
+        return new RoleSharing(this);
+    }
+
+    /** {@link SessionRules} has checked the addresses. The Gateway checks them too, so the session claims an allowed one. */
+    <T> CompletionStage<T> inDatabase(Tenant tenant, DatabaseSpec database, OwnerSessions.Work<T> work) {
+        return catalog.allowedAddresses()
+                .of(database.databaseId())
+                .thenCompose(allowed -> ownerSessions
+                        .run(
+                                tenant,
+                                database.name(),
+                                allowed.stream()
+                                        .findFirst()
+                                        .map(range -> NetUtil.createInetAddressFromIpAddressString(
+                                                range.replaceFirst("/.*", ""))),
+                                work)
+                        .orTimeout(STATEMENT_LIMIT_MINUTES, TimeUnit.MINUTES));
     }
 
     Sources sources() {

@@ -5,6 +5,7 @@ import io.spg99.lifecycle.catalog.CatalogLimit;
 import io.spg99.lifecycle.catalog.CatalogUnavailable;
 import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.MasterKey;
+import io.spg99.lifecycle.catalog.NewRoles;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -22,6 +23,7 @@ public final class Refused extends RuntimeException {
         FORBIDDEN,
         NOT_FOUND,
         NAME_TAKEN,
+        UNKNOWN_ROLE,
         PROTECTED,
         IS_TEMPLATE,
         IN_USE,
@@ -72,6 +74,7 @@ public final class Refused extends RuntimeException {
         return switch (cause(failure)) {
             case Refused refused -> refused;
             case CatalogLimit limit -> of(Kind.LIMIT, String.valueOf(limit.getMessage()));
+            case NewRoles.UnknownOwner unknown -> of(Kind.UNKNOWN_ROLE, String.valueOf(unknown.getMessage()));
             case CatalogConflict conflict -> conflict(String.valueOf(conflict.getMessage()));
             case MasterKey.Unreadable unreadable ->
                 conflict("this was stored under a master key that the platform no longer has: for a password,"

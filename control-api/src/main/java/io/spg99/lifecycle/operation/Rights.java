@@ -19,7 +19,12 @@ public final class Rights {
         switch (caller) {
             case Caller.Key holder -> require(holder.key(), use.admitsBranchKeys(), use.permissions());
             case Caller.Session session -> {
-                requireOwner(session, use);
+                if (!use.is(Use.Trait.SESSIONS)) {
+                    throw Refused.denied(use.verb(), "SQL cannot do this.", "Use the API.");
+                }
+                if (use.is(Use.Trait.CREATEDB) && !session.createsDatabases()) {
+                    throw Refused.denied(use.verb(), "The role lacks CREATEDB.", "");
+                }
                 SessionRules.whyAlone(session.database()).ifPresent(reason -> {
                     throw Refused.denied(
                             use.verb(), reason, "Connect to the database \"postgres\" with the tenant's password.");
@@ -30,15 +35,6 @@ public final class Rights {
                     throw Refused.denied(use.verb(), "A login only creates a maintenance database.", "");
                 }
             }
-        }
-    }
-
-    static void requireOwner(Caller.Session session, Use use) {
-        if (!use.is(Use.Trait.SESSIONS)) {
-            throw Refused.denied(use.verb(), "SQL cannot do this.", "Use the API.");
-        }
-        if (!session.role().equals(session.database().spec().roleName())) {
-            throw Refused.denied(use.verb(), "Only the tenant's user may do this.", "");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.operation;
 
+import io.spg99.compute.role.SharedRole;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
@@ -35,6 +36,18 @@ public final class SessionRules {
                     Map.of(),
                     new Refused.Words("", "", "Use ALTER DATABASE ... IS_TEMPLATE false first."));
         }
+    }
+
+    /** Whether the role is the owner, or a direct member that inherits its rights. */
+    public static boolean owns(Optional<SharedRole> role, Optional<SharedRole> owner) {
+        return role.isPresent()
+                && owner.isPresent()
+                && (role.get().id().equals(owner.get().id())
+                        || role.get()
+                                .definition()
+                                .groups()
+                                .getOrDefault(owner.get().id(), "")
+                                .contains("INHERIT true"));
     }
 
     static Refused inUse(String database, String hint) {

@@ -47,6 +47,7 @@ record SettingRules(OperationServices services, Caller caller) {
 
     CompletionStage<Initial> forBranch(Map<DatabaseSetting, String> named, DatabaseView parent) {
         named.forEach((setting, value) -> requireParentsValue(setting, parent, value));
+        RoleSharing.requireOffInBranch(named);
         return services.catalog()
                 .allowedAddresses()
                 .of(parent.id())

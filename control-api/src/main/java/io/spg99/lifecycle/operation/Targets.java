@@ -8,6 +8,7 @@ import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.DeletedRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.catalog.Tenant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -64,11 +65,42 @@ public record Targets(Catalog catalog) {
 
     /** A database that is being deleted exists only for a statement that drops it, which then waits. */
     private CompletionStage<Optional<DatabaseRow>> sibling(Caller.Session session, String name, Use use) {
-        return catalog.siblings().named(session.tenant().id(), name).thenApply(found -> {
+        return catalog.siblings().named(session.tenant().id(), name).thenCompose(found -> {
             Optional<Entry> present = found.filter(entry -> !SessionRules.isBeingDeleted(entry.row()));
-            present.ifPresent(entry -> SessionRules.require(session, entry, use));
-            return (use == Use.DELETE ? found : present).map(Entry::row);
+            return requireOwner(session, name, use, present).thenApply(owns -> {
+                present.ifPresent(entry -> SessionRules.require(session, entry, use));
+                return (use == Use.DELETE ? found : present).map(Entry::row);
+            });
         });
+    }
+
+    /** A role that can have no other database gets the same answer for one that does not exist. */
+    private CompletionStage<Void> requireOwner(Caller.Session session, String name, Use use, Optional<Entry> database) {
+        return database.map(entry -> isOwnFlag(session, name, use) ? completedStage(true) : owns(session, entry))
+                .orElseGet(() -> session.createsDatabases() ? completedStage(true) : catalog.roles().named(session.database().spec().databaseId(), session.role()).thenApply(Optional::isPresent))
+                .thenAccept(owns -> {
+                    if (!owns) {
+                        throw Refused.of(Refused.Kind.FORBIDDEN, "must be owner of database " + name);
+                    }
+                });
+    }
+
+    /** The server has checked who owns its own database, whose only such request changes {@code IS_TEMPLATE}. */
+    private static boolean isOwnFlag(Caller.Session session, String name, Use use) {
+        return use == Use.ALTER && name.equals(session.database().spec().name());
+    }
+
+    /** Whether the session has the rights of the database's owner. */
+    CompletionStage<Boolean> owns(Caller.Session session, Entry database) {
+        if (session.isTenant()) {
+            return completedStage(true);
+        }
+        String id = database.spec().databaseId();
+        return catalog.roles()
+                .named(session.database().spec().databaseId(), session.role())
+                .thenCombine(
+                        catalog.roles().owners(List.of(id)),
+                        (role, owners) -> SessionRules.owns(role, Optional.ofNullable(owners.get(id))));
     }
 
     /** Returns the last deleted database that the target names, and notes its names for the audit log. */

@@ -14,7 +14,7 @@ import java.util.Set;
 /** The table of rights: what each use of a database asks of a key, of a session and of the database. */
 public enum Use {
     READ("read", Set.of(), BRANCH_KEYS),
-    CREATE("create", Set.of(CAN_CREATE_DB), BRANCH_KEYS, SESSIONS),
+    CREATE("create", Set.of(CAN_CREATE_DB), BRANCH_KEYS, SESSIONS, Trait.CREATEDB),
     CHANGE("alter", Set.of(CAN_SCALE), BRANCH_KEYS),
     START_OR_STOP("alter", Set.of(CAN_SCALE)),
     /** A statement runs in the database as its owner, or changes its flags. */
@@ -23,7 +23,7 @@ public enum Use {
     LOCK_OUT("close", Set.of(CAN_CREATE_DB), SESSIONS, UNPROTECTED),
     CLOSE("close", Set.of(CAN_DELETE), SESSIONS, MANAGED, UNPROTECTED),
     DISCONNECT("end the sessions of", Set.of(CAN_SCALE), SESSIONS, MANAGED),
-    RENAME("rename", Set.of(CAN_CREATE_DB, CAN_DELETE), SESSIONS, MANAGED, UNPROTECTED),
+    RENAME("rename", Set.of(CAN_CREATE_DB, CAN_DELETE), SESSIONS, Trait.CREATEDB, MANAGED, UNPROTECTED),
     DELETE("drop", Set.of(CAN_DELETE), BRANCH_KEYS, SESSIONS, MANAGED, UNPROTECTED),
     DELETE_TENANT("drop", Set.of(CAN_DELETE)),
     UNDELETE("undelete", Set.of(CAN_CREATE_DB)),
@@ -32,8 +32,10 @@ public enum Use {
     enum Trait {
         /** A branch key may do this to its own branches. */
         BRANCH_KEYS,
-        /** A session of the tenant's user may do this. */
+        /** A session of the tenant's user may do this, and one of the role that owns the database. */
         SESSIONS,
+        /** The session's role needs {@code CREATEDB}. */
+        CREATEDB,
         /** A session may do this only to a database with {@code sql_managed}. */
         MANAGED,
         /** Nobody may do this to a protected database. */

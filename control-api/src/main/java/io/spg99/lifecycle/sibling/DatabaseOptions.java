@@ -41,18 +41,11 @@ record DatabaseOptions(
     /** PostgreSQL ignores case and punctuation in the name of an encoding, and 6 is the number of UTF8. */
     private static final Set<String> UTF8 = Set.of("utf8", "unicode", "6");
 
-    /** @param owner the tenant's user */
-    static DatabaseOptions ofCreate(SiblingRequest request, String owner) {
-        request.options().keySet().stream()
+    static DatabaseOptions ofCreate(SiblingRequest request) {
+        request.statementOptions().stream()
                 .filter(option -> !ONLY_OF_CREATE.contains(option))
                 .forEach(DatabaseOptions::requireOfAlter);
-        request.option("owner").filter(role -> !role.equals(owner)).ifPresent(role -> {
-            throw new Refusal(
-                    Refusal.NOT_SUPPORTED,
-                    "role \"" + role + "\" cannot own a database",
-                    "The tenant's user owns each database, and each database has roles of its own.",
-                    "Leave out OWNER. Then connect to the new database, and create the role there.");
-        });
+
         request.option("encoding").filter(name -> !isUtf8(name)).ifPresent(name -> {
             throw new Refusal(
                     Refusal.NOT_SUPPORTED,
@@ -71,7 +64,7 @@ record DatabaseOptions(
     }
 
     static DatabaseOptions ofAlter(SiblingRequest request) {
-        request.options().keySet().forEach(DatabaseOptions::requireOfAlter);
+        request.statementOptions().forEach(DatabaseOptions::requireOfAlter);
         return read(request, Optional.empty(), Optional.empty());
     }
 

@@ -1,14 +1,20 @@
 package io.spg99.lifecycle.sibling;
 
 import io.netty.util.NetUtil;
+import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Message;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingService;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.storage.file.Digests;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -33,19 +39,42 @@ public record MaintenanceLogins(TenantDirectory catalog, SiblingService service)
     }
 
     @Override
+    public void admitted(String user, Tenant role, String database) {
+        catalog.admitted(user, role, database);
+    }
+
+    @Override
     public CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
         if (!SiblingRows.MAINTENANCE.contains(database)) {
             return catalog.create(pgUser, database, client);
         }
-        Map<String, String> options = client instanceof InetSocketAddress socket && !socket.isUnresolved()
-                ? Map.of("client", NetUtil.toAddressString(socket.getAddress()))
-                : Map.of();
-        SiblingRequest request =
-                new SiblingRequest(UUID.randomUUID().toString(), pgUser, SiblingRequest.Kind.OPEN, database, options);
-        return service.ask(request, () -> true)
+        return ask(pgUser, database, client, Map.of())
                 .thenApply(answer -> answer.message()
                         .filter(message -> !message.sqlState().equals(Refusal.DUPLICATE))
                         .map(message -> error(database, message)));
+    }
+
+    /** Test runners log in to {@code postgres} as the application's role. If it gets no access, the catalog says why. */
+    @Override
+    public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
+        if (!database.equals(SiblingRows.POSTGRES)) {
+            return catalog.open(role, database, client);
+        }
+        String proved =
+                HexFormat.of().formatHex(Digests.sha256().digest(role.verifier().getBytes(StandardCharsets.UTF_8)));
+        return ask(role.owner(), database, client, Map.of(SiblingRequest.AS_ROLE, role.pgUser(), "verifier", proved))
+                .thenCompose(answer -> catalog.open(role, database, client));
+    }
+
+    private CompletionStage<SiblingAnswer> ask(
+            String pgUser, String database, SocketAddress client, Map<String, String> more) {
+        Map<String, String> options = new HashMap<>(more);
+        if (client instanceof InetSocketAddress socket && !socket.isUnresolved()) {
+            options.put("client", NetUtil.toAddressString(socket.getAddress()));
+        }
+        return service.ask(
+                new SiblingRequest(UUID.randomUUID().toString(), pgUser, SiblingRequest.Kind.OPEN, database, options),
+                () -> true);
     }
 
     /** Tools go on with another database after 3D000, which is right while the platform cannot create this one. */

@@ -67,6 +67,7 @@ public final class Refusal extends RuntimeException {
             case NOT_FOUND -> subject.isEmpty() ? as.apply(UNKNOWN_DATABASE) : unknown(subject);
             case NAME_TAKEN -> new Refusal(DUPLICATE, "database \"" + subject + "\" already exists", "");
             case PROTECTED -> denied(subject, words.detail(), words.hint());
+            case UNKNOWN_ROLE -> as.apply("42704");
             case IS_TEMPLATE -> as.apply("42809");
             case IN_USE -> as.apply(IN_USE);
             case CONFLICT, STALE -> as.apply(WRONG_STATE);
@@ -87,7 +88,7 @@ public final class Refusal extends RuntimeException {
                 reason,
                 sent == null ? "" : Objects.requireNonNullElse(sent.getDetail(), ""),
                 code.equals("42704") && reason.startsWith("role ")
-                        ? "Each database has roles of its own. Connect to the other database, and create the role there."
+                        ? "The other database lacks the role. GRANT ... ON DATABASE shares a role of this database with it."
                         : hint);
     }
 

@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -87,8 +86,8 @@ public final class SiblingClient implements SiblingService {
 
     private CompletionStage<SiblingAnswer> list(SiblingRequest request, BooleanSupplier wanted, List<Sibling> found) {
         String after = found.isEmpty() ? "" : found.getLast().name();
-        SiblingRequest page =
-                new SiblingRequest(request.id() + "/" + found.size(), request.caller(), Kind.LIST, after, Map.of());
+        SiblingRequest page = new SiblingRequest(
+                request.id() + "/" + found.size(), request.caller(), Kind.LIST, after, request.options());
         return send(page, wanted).thenCompose(answer -> {
             found.addAll(answer.databases());
             if (found.size() > MAX_LISTED) {

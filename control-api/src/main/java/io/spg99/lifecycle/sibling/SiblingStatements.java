@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.sibling;
 
+import io.spg99.compute.role.SharedRole;
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest;
@@ -16,11 +17,14 @@ import io.spg99.lifecycle.operation.Target;
 import io.spg99.lifecycle.sibling.TenantApi.Action;
 import io.spg99.settings.DatabaseSetting;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** Finds the database that has made a request, and runs the request as an operation of that database's session. */
@@ -33,16 +37,20 @@ public final class SiblingStatements {
     private static final String USE_THE_API = "Use the API or 'spg99 db': POST /v2/tenants/{tenant}/dbs creates one.";
 
     private final SiblingContext context;
+    private final RoleRequests roles;
 
     public SiblingStatements(SiblingContext context) {
         this.context = context;
+        this.roles = new RoleRequests(context);
     }
 
     /** The result never fails. */
     public CompletionStage<SiblingAnswer> answer(SiblingRequest request, boolean repeated) {
         return CompletableFuture.completedStage(request)
                 .thenCompose(same -> request.kind() == Kind.OPEN
-                        ? open(request)
+                        ? request.has(SiblingRequest.AS_ROLE)
+                                ? roles.visit(request, () -> open(request))
+                                : open(request)
                         : context.rows()
                                 .withId(request.caller())
                                 .thenCompose(caller -> caller.map(found -> answer(request, found, repeated))
@@ -79,7 +87,7 @@ public final class SiblingStatements {
                                     new Target(widest.tenant().name(), name),
                                     Map.of(),
                                     Optional.empty(),
-                                    new NewDatabase.Template(Optional.empty(), false, true),
+                                    NewDatabase.Template.PLAIN,
                                     false)));
         });
     }
@@ -88,13 +96,34 @@ public final class SiblingStatements {
         if (request.kind() == Kind.LIST) {
             return list(request, database);
         }
+        if (request.kind() == Kind.ROLE) {
+            return roles.check(request, database);
+        }
+        if (request.kind() == Kind.LIST_ROLES) {
+            return roles.listOthers(database);
+        }
+        Optional<String> role = request.option(SiblingRequest.AS_ROLE);
         Action action = request.kind() == Kind.CREATE
                 ? Action.CREATE
                 : request.kind() == Kind.DROP ? Action.DELETE : Action.CHANGE;
         Audit audit = audit(new TenantApi.Audited(
-                action, "SQL in " + database.spec().name(), database.tenant(), request.database(), fields(request)));
-        // The server's library has refused every role but the tenant's user.
-        Caller.Session caller = new Caller.Session(database, database.spec().roleName(), request.id(), repeated, audit);
+                action,
+                "SQL in " + database.spec().name()
+                        + role.map(name -> " as " + name).orElse(""),
+                database.tenant(),
+                request.database(),
+                fields(request)));
+        AtomicReference<List<String>> shared = new AtomicReference<>(List.of());
+        Caller.Session caller = new Caller.Session(
+                database,
+                role.orElse(database.spec().roleName()),
+                request.option(SiblingRequest.CREATEDB)
+                        .map(Boolean::parseBoolean)
+                        .orElse(role.isEmpty()),
+                request.id(),
+                repeated,
+                audit,
+                shared::set);
         try {
             if (!context.enabled() && !setsOwnTemplateFlag(request, database)) {
                 throw Refusal.denied(
@@ -102,7 +131,10 @@ public final class SiblingStatements {
                         TURNED_OFF,
                         USE_THE_API);
             }
-            return new Statement(request, caller, context.api().operations()).run();
+            return new Statement(request, caller, context.api().operations())
+                    .run()
+                    .thenApply(answer ->
+                            shared.get().isEmpty() ? answer : RoleRequests.notice(shared.get(), request.database()));
         } catch (Refusal beforeAnyOperation) {
             return audit.record(() -> CompletableFuture.failedStage(beforeAnyOperation));
         }
@@ -112,7 +144,7 @@ public final class SiblingStatements {
     private static boolean setsOwnTemplateFlag(SiblingRequest request, Entry database) {
         return request.kind() == Kind.ALTER
                 && request.database().equals(database.spec().name())
-                && request.options().keySet().equals(Set.of("is_template"));
+                && request.statementOptions().equals(Set.of("is_template"));
     }
 
     private Audit audit(TenantApi.Audited entry) {
@@ -128,6 +160,7 @@ public final class SiblingStatements {
     private static Map<String, Object> fields(SiblingRequest request) {
         Map<String, Object> fields = new HashMap<>();
         request.option("template").ifPresent(name -> fields.put("from", Map.of("database", name)));
+        request.option("owner").ifPresent(name -> fields.put("owner", name));
         request.option("to").ifPresent(name -> fields.put("new_name", name));
         request.option("command").ifPresent(tag -> fields.put("command", tag));
         request.option("is_template").ifPresent(value -> fields.put("is_template", value));
@@ -147,13 +180,37 @@ public final class SiblingStatements {
             return CompletableFuture.completedStage(
                     SiblingAnswer.notice("the tenant's other databases are not listed", alone.get()));
         }
-        return context.rows()
-                .page(database.spec(), request.database(), PAGE)
-                .thenApply(page -> SiblingAnswer.of(
-                        page.stream().map(SiblingStatements::sibling).toList()));
+        Optional<String> name = request.option(SiblingRequest.AS_ROLE);
+        if (name.isEmpty()) {
+            return context.rows()
+                    .page(database.spec(), request.database(), PAGE)
+                    .thenCompose(page -> describe(page, owner -> true));
+        }
+        return context.catalog()
+                .roles()
+                .named(database.spec().databaseId(), name.get())
+                .thenCompose(role -> role.isEmpty()
+                        ? CompletableFuture.completedStage(SiblingAnswer.DONE)
+                        : context.rows()
+                                .page(database.spec(), role.get().id(), request.database(), PAGE)
+                                .thenCompose(page -> describe(page, owner -> SessionRules.owns(role, owner))));
     }
 
-    private static Sibling sibling(Entry entry) {
+    /** @param owns says whether the session has the rights of a database's owner */
+    private CompletionStage<SiblingAnswer> describe(List<Entry> page, Predicate<Optional<SharedRole>> owns) {
+        return context.catalog()
+                .roles()
+                .owners(page.stream().map(entry -> entry.spec().databaseId()).toList())
+                .thenApply(owners -> SiblingAnswer.of(page.stream()
+                        .map(entry -> {
+                            Optional<SharedRole> owner =
+                                    Optional.ofNullable(owners.get(entry.spec().databaseId()));
+                            return sibling(entry, owner, owns.test(owner));
+                        })
+                        .toList()));
+    }
+
+    private static Sibling sibling(Entry entry, Optional<SharedRole> owner, boolean owned) {
         DatabaseView view = entry.view();
         return new Sibling(
                 view.id(),
@@ -162,7 +219,8 @@ public final class SiblingStatements {
                         .filter(locale -> !locale.equals(DatabaseSetting.LOCALE.defaultValue())),
                 entry.attributes().template(),
                 entry.attributes().allowsConnections(),
-                SessionRules.isManaged(entry),
-                view.history().liveBytes().or(view::storageBytes).orElse(0L));
+                owned && SessionRules.isManaged(entry),
+                view.history().liveBytes().or(view::storageBytes).orElse(0L),
+                owner.map(SharedRole::name));
     }
 }

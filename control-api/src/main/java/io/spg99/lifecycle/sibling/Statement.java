@@ -44,15 +44,15 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
             case RUN ->
                 done(operations.change(
                         caller,
-                        new Change.Statement(target, request.option("sql").orElseThrow())));
+                        new Change.Statement(target, request.option("sql").orElseThrow(), request.grantees())));
             case DISCONNECT -> done(operations.change(caller, new Change.Disconnect(target)));
-            case LIST, OPEN -> throw new IllegalStateException("this request is no operation: kind=" + request.kind());
+            case LIST, OPEN, ROLE, LIST_ROLES ->
+                throw new IllegalStateException("this request is no operation: kind=" + request.kind());
         };
     }
 
     private NewDatabase newDatabase(Target target) {
-        DatabaseOptions options =
-                DatabaseOptions.ofCreate(request, caller.tenant().pgUser());
+        DatabaseOptions options = DatabaseOptions.ofCreate(request);
         return new NewDatabase(
                 target,
                 options.locale()
@@ -61,6 +61,7 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
                 Optional.empty(),
                 new NewDatabase.Template(
                         options.template(),
+                        request.option("owner"),
                         options.isTemplate().orElse(false),
                         options.allowsConnections().orElse(true)),
                 false);

@@ -21,8 +21,13 @@ class FormatTest {
     @Test
     void eachFormatHasItsReleasedRoleAndCatalogVersion() {
         assertEquals(
-                List.of("reads-format-3 10", "reads-format-5 11", "knows-safekeeper-groups 12", "reads-format-7 13"),
-                Stream.of(3, 5, 6, 7)
+                List.of(
+                        "reads-format-3 10",
+                        "reads-format-5 11",
+                        "knows-safekeeper-groups 12",
+                        "reads-format-7 13",
+                        "reads-format-8 15"),
+                Stream.of(3, 5, 6, 7, 8)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -36,7 +41,7 @@ class FormatTest {
             assertTrue(format.catalogVersion() > previous, format.name());
             previous = format.catalogVersion();
         }
-        assertTrue(previous <= Migrations.KEEPS_DELETED);
+        assertEquals(previous, Migrations.NEWEST);
     }
 
     @Test
@@ -50,17 +55,23 @@ class FormatTest {
 
         assertEquals(
                 Map.of(
-                        Format.V3, Set.of("HISTORY"),
-                        Format.V5, Set.of("RESTORE_POINTS", "PREPARED_BRANCHES", "BRANCH_KEYS", "REQUIRED_SCRIPTS"),
-                        Format.V6, Set.of("SECOND_GROUP"),
-                        Format.V7, Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS")),
+                        Format.V3,
+                        Set.of("HISTORY"),
+                        Format.V5,
+                        Set.of("RESTORE_POINTS", "PREPARED_BRANCHES", "BRANCH_KEYS", "REQUIRED_SCRIPTS"),
+                        Format.V6,
+                        Set.of("SECOND_GROUP"),
+                        Format.V7,
+                        Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS"),
+                        Format.V8,
+                        Set.of("SHARED_ROLES")),
                 features);
     }
 
     @Test
     void theTableHasEveryFormatThatASettingDeclares() {
         assertEquals(
-                List.of(Format.V5, Format.V7),
+                List.of(Format.V5, Format.V7, Format.V8),
                 Stream.of(DatabaseSetting.values())
                         .flatMap(setting -> setting.oldestFormat().stream())
                         .map(Format::numbered)

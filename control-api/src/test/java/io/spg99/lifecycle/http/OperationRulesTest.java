@@ -136,9 +136,11 @@ class OperationRulesTest {
             return new Caller.Session(
                     get(SERVICES.catalog().siblings().withId(parentId)).orElseThrow(),
                     role,
+                    role.equals(tenant.pgUser()),
                     UUID.randomUUID().toString(),
                     false,
-                    audit);
+                    audit,
+                    shared -> {});
         }
 
         CompletionStage<?> run(String request, String name, Caller caller) {
@@ -153,7 +155,8 @@ class OperationRulesTest {
                             copy(
                                     newName,
                                     bySql
-                                            ? new NewDatabase.Template(Optional.of(source), false, true)
+                                            ? new NewDatabase.Template(
+                                                    Optional.of(source), Optional.empty(), false, true)
                                             : new NewDatabase.Branch(from(source))));
                 case "change" ->
                     OPERATIONS.change(

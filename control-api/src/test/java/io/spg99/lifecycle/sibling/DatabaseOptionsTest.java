@@ -17,8 +17,7 @@ class DatabaseOptionsTest {
         Map<String, String> named = Stream.of(options.split(" ", -1))
                 .map(option -> option.split("=", -1))
                 .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1]));
-        return DatabaseOptions.ofCreate(
-                new SiblingRequest("id", "caller", SiblingRequest.Kind.CREATE, "new", named), "me");
+        return DatabaseOptions.ofCreate(new SiblingRequest("id", "caller", SiblingRequest.Kind.CREATE, "new", named));
     }
 
     @ParameterizedTest
@@ -39,7 +38,6 @@ class DatabaseOptionsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "owner=other, 0A000",
         "encoding=LATIN1, 0A000",
         "icu_rules=&a<b, 0A000",
         "oid=20000, 0A000",

@@ -20,11 +20,18 @@ public final class ApiMark {
     public static final String DATABASE_ID = "spg99.database_id";
 
     private final String protocolOption;
+    private final MockVerifiers mockVerifiers;
 
     /** @param platformSecret a value that every node has and no tenant sees */
     public ApiMark(String platformSecret) {
         byte[] digest = Sha256.hmac(Sha256.ascii(platformSecret), Sha256.ascii("session of the HTTP API"));
         protocolOption = "_pq_.spg99_api_" + HexFormat.of().formatHex(digest);
+        mockVerifiers = new MockVerifiers(Sha256.hmac(Sha256.ascii(platformSecret), Sha256.ascii("unknown users")));
+    }
+
+    /** These are the same on every Gateway and after a restart, as the salt of a real user is. */
+    public MockVerifiers mockVerifiers() {
+        return mockVerifiers;
     }
 
     /** The name of the option in the startup packet. */

@@ -9,10 +9,15 @@ public final class MockVerifiers {
 
     private static final int SALT_BYTES = 16;
 
-    private final byte[] secret = new byte[Sha256.BYTES];
+    private final byte[] secret;
 
     public MockVerifiers(SecureRandom random) {
+        this(new byte[Sha256.BYTES]);
         random.nextBytes(secret);
+    }
+
+    MockVerifiers(byte[] secret) {
+        this.secret = secret;
     }
 
     /** No password fits it. */

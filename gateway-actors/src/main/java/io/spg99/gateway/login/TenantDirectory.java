@@ -22,7 +22,7 @@ public interface TenantDirectory {
 
     /**
      * The same for a user who wants a certain database. The user may also be a role that the tenant has created there.
-     * {@link Tenant#databases} need not have any other database.
+     * {@link Tenant#databases} need not have any other database. It is empty for a role of another database.
      */
     default CompletionStage<Optional<Tenant>> find(String user, String database) {
         return find(user);
@@ -35,6 +35,17 @@ public interface TenantDirectory {
     default CompletionStage<Optional<SqlError>> create(String pgUser, String database, SocketAddress client) {
         return CompletableFuture.completedFuture(Optional.empty());
     }
+
+    /**
+     * Like {@link #create}, for a role that has proved its password, and that the database lacks. The result is the
+     * client's error unless {@link #find} then has the database. Without one, the database does not exist.
+     */
+    default CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
+        return CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /** Notes that a login under the name {@code user} has succeeded. It must not block. */
+    default void admitted(String user, Tenant role, String database) {}
 
     /** Whether {@code apiKey} lets somebody use the admin console. Fails if that cannot be asked. */
     default CompletionStage<Boolean> isAdministrator(String apiKey) {

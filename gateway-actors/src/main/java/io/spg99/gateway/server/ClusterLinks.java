@@ -64,6 +64,16 @@ final class ClusterLinks implements TenantDirectory {
     }
 
     @Override
+    public CompletionStage<Optional<SqlError>> open(Tenant role, String database, SocketAddress client) {
+        return ask(link -> link.tenants().open(role, database, client));
+    }
+
+    @Override
+    public void admitted(String user, Tenant role, String database) {
+        latest().tenants().admitted(user, role, database);
+    }
+
+    @Override
     public CompletionStage<Boolean> isAdministrator(String apiKey) {
         return ask(link -> link.tenants().isAdministrator(apiKey));
     }

@@ -132,7 +132,11 @@ final class LoginHandler extends ByteToMessageDecoder {
         Optional<ScramVerifier> ofBranch;
         try {
             verifier = found.map(known -> ScramVerifier.parse(known.verifier()))
-                    .orElseGet(() -> gateway.mocks().of(user));
+                    .orElseGet(() -> gateway.apiMark()
+                            .get()
+                            .map(ApiMark::mockVerifiers)
+                            .orElse(gateway.mocks())
+                            .of(user));
             ofBranch = found.filter(Tenant::isOwner)
                     .map(known -> known.databases().get(database))
                     .flatMap(TenantDirectory.Database::verifier)
@@ -250,32 +254,55 @@ final class LoginHandler extends ByteToMessageDecoder {
         if (password) {
             gateway.backoff().failed(connection.remote, user, database);
         }
-        connection.fatal(new SqlError(
-                failure.sqlState(),
-                password
-                        ? "password authentication failed for user \"" + user + "\""
-                        : String.valueOf(failure.getMessage())));
+        connection.fatal(
+                password ? wrongPassword() : new SqlError(failure.sqlState(), String.valueOf(failure.getMessage())));
+    }
+
+    /** The hint depends only on how the name is written, so it tells nothing about the roles that exist. */
+    private SqlError wrongPassword() {
+        String message = "password authentication failed for user \"" + user + "\"";
+        return user.contains(".") || user.startsWith("tnt_")
+                ? new SqlError("28P01", message)
+                : new SqlError(
+                        "28P01",
+                        message,
+                        "Another tenant can have a role of this name too. Append a dot and your tenant's user to it, as in \""
+                                + user + ".tnt_...\".");
     }
 
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
-        if (known.databases().containsKey(database) || !known.isOwner() || request.wantsReplica()) {
+        if (known.databases().containsKey(database) || (known.isOwner() && request.wantsReplica())) {
             admit(ctx, known, serverFinal);
             return;
         }
         state = State.CREATING;
-        gateway.tenants()
-                .create(known.pgUser(), database, connection.remote)
+        (known.isOwner()
+                        ? gateway.tenants().create(known.pgUser(), database, connection.remote)
+                        : gateway.tenants().open(known, database, connection.remote))
                 .thenCompose(error -> find().thenAcceptAsync(
-                                found -> onCreated(ctx, error, found.orElse(known), serverFinal), ctx.executor()))
+                                found -> onCreated(
+                                        ctx,
+                                        error,
+                                        found.filter(now -> isSame(known, now)).orElse(known),
+                                        serverFinal),
+                                ctx.executor()))
                 .exceptionally(failure -> {
                     ctx.executor().execute(() -> onDirectoryFailure(failure));
                     return null;
                 });
     }
 
+    /** The name may mean another role now, whose password the client has not proved. */
+    private static boolean isSame(Tenant proved, Tenant now) {
+        return now.owner().equals(proved.owner())
+                && now.pgUser().equals(proved.pgUser())
+                && (proved.isOwner() || now.verifier().equals(proved.verifier()));
+    }
+
     private void onCreated(ChannelHandlerContext ctx, Optional<SqlError> error, Tenant known, byte[] serverFinal) {
         if (!connection.closing()) {
-            error.ifPresentOrElse(refusal -> refuse(refusal, serverFinal), () -> admit(ctx, known, serverFinal));
+            error.filter(refusal -> known.isOwner() || !known.databases().containsKey(database))
+                    .ifPresentOrElse(refusal -> refuse(refusal, serverFinal), () -> admit(ctx, known, serverFinal));
         }
     }
 
@@ -332,6 +359,7 @@ final class LoginHandler extends ByteToMessageDecoder {
                     serverFinal);
             return;
         }
+        gateway.tenants().admitted(user, known, database);
         ClientSession session = session(known, found);
         connection.attach(session);
         connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));

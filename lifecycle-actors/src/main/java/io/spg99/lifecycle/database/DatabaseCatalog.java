@@ -84,6 +84,11 @@ public interface DatabaseCatalog {
         return CompletableFuture.completedStage(List.of());
     }
 
+    /** Returns the shared roles that can log in to a database. They are not among the saved logins. */
+    default CompletionStage<List<GenerationEvent.Login>> sharedLoginsOf(String databaseId) {
+        return CompletableFuture.completedStage(List.of());
+    }
+
     /** Returns those of a database's logins whose passwords were set in it, and did not come from a parent. */
     default CompletionStage<List<GenerationEvent.Login>> ownLoginsOf(String databaseId) {
         return CompletableFuture.completedStage(List.of());

@@ -1,5 +1,6 @@
 package io.spg99.storage.agent;
 
+import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -24,6 +25,20 @@ public record RoleLogin(String role, String verifier, Optional<Long> validUntil)
             WHERE rolcanlogin AND NOT rolsuper
                 AND rolpassword LIKE 'SCRAM-SHA-256$%' AND octet_length(rolpassword) <= 512
             """;
+
+    /** The agent's table that says which roles are shared. A database that has never had one lacks the table. */
+    public static final String MARKS = "spg99_roles.mark";
+
+    /** Like {@link #SELECT}, without the shared roles, whose passwords the catalog keeps by itself. Blocks. */
+    public static String selectOwn(Connection agent) throws SQLException {
+        return hasMarks(agent) ? SELECT + "AND oid NOT IN (SELECT role FROM " + MARKS + " WHERE id <> '') " : SELECT;
+    }
+
+    /** Blocks. */
+    public static boolean hasMarks(Connection agent) throws SQLException {
+        return !Statements.column(agent, "SELECT 1 WHERE to_regclass('" + MARKS + "') IS NOT NULL")
+                .isEmpty();
+    }
 
     /** Reads the current row of {@link #SELECT}. */
     public static RoleLogin of(ResultSet row) throws SQLException {

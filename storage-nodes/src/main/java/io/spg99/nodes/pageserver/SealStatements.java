@@ -36,7 +36,7 @@ record SealStatements(Path socket, Duration limit) {
 
     private static final String PREPARED = "SELECT gid FROM pg_prepared_xacts ORDER BY prepared, gid";
 
-    private static final String LOGINS = RoleLogin.SELECT + "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
+    private static final String LOGINS = "ORDER BY rolname LIMIT " + (SealedLogins.MOST + 1);
 
     /**
      * A branch would take its parent's changes from the source's slot, and could read the source's password. A restored
@@ -50,6 +50,12 @@ record SealStatements(Path socket, Duration limit) {
 
     /** The new timeline lacks the WAL of the logical slots, and their consumers may have changes that it lacks. */
     private static final String DROP_SLOTS = "DROP SCHEMA IF EXISTS spg99_slots CASCADE";
+
+    /** A copy belongs to the tenant's user, the only role that may subscribe, until its first writer gives it away. */
+    private static final String RESET_OWNER = """
+        SELECT format('ALTER DATABASE %I OWNER TO %s', datname, member::regrole) FROM pg_database d, pg_auth_members
+        WHERE d.oid = (SELECT min(oid) FROM pg_database) AND datdba <> member
+            AND roleid = 'pg_create_subscription'::regrole""";
 
     /** PostgreSQL does not copy a template's settings, comment, privileges or connection limit. */
     private static final String RESET_DATABASE =
@@ -84,6 +90,9 @@ record SealStatements(Path socket, Duration limit) {
                 execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE rolpassword IS NOT NULL");
             }
             if (contents == Contents.COPY_OF_TEMPLATE) {
+                for (String command : column(agent, RESET_OWNER)) {
+                    execute(agent, command);
+                }
                 execute(agent, RESET_DATABASE);
             }
             if (contents == Contents.MOVED) {
@@ -92,7 +101,10 @@ record SealStatements(Path socket, Duration limit) {
                 execute(agent, DETACH_SUBSCRIPTIONS);
             }
             execute(agent, DROP_SLOTS);
-            return new Kept(keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent));
+            // In a branch with passwords, the shared roles become its own.
+            String logins = contents == Contents.BRANCH_WITH_PASSWORDS ? RoleLogin.SELECT : RoleLogin.selectOwn(agent);
+            return new Kept(
+                    keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent, logins));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
         }
@@ -120,14 +132,14 @@ record SealStatements(Path socket, Duration limit) {
                 update.setString(3, login.role());
                 update.executeUpdate();
             }
-            return new Kept(List.of(), logins(agent));
+            return new Kept(List.of(), logins(agent, RoleLogin.SELECT));
         } catch (SQLException e) {
             throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
         }
     }
 
-    private static Optional<List<RoleLogin>> logins(Connection connection) throws SQLException {
-        List<RoleLogin> logins = Statements.rows(connection, LOGINS, RoleLogin::of);
+    private static Optional<List<RoleLogin>> logins(Connection connection, String select) throws SQLException {
+        List<RoleLogin> logins = Statements.rows(connection, select + LOGINS, RoleLogin::of);
         return logins.size() > SealedLogins.MOST ? Optional.empty() : Optional.of(logins);
     }
 

@@ -12,8 +12,11 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
@@ -28,14 +31,29 @@ public final class Seals {
     public static CompletionStage<SealResult> make(
             DatabaseContext actor, SealRequest request, Optional<String> loginsOf) {
         Optional<String> compared = loginsOf.filter(id -> request.contents() != SealRequest.Contents.BRANCH);
-        return actor.histories().seal(request).thenCompose(answer -> switch (answer) {
-            case HistoryAnswer.SealRefused refused ->
-                CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
-            case HistoryAnswer.SealMade made ->
-                compared.map(id -> compare(actor, made.sealed(), id))
-                        .orElseGet(() ->
-                                CompletableFuture.completedStage(result(actor, made.sealed(), List.of(), List.of())));
-        });
+        return compared.map(actor.services().catalog()::sharedLoginsOf)
+                .orElseGet(() -> CompletableFuture.completedStage(List.of()))
+                .thenCompose(shared -> actor.histories()
+                        .seal(withSharedPasswords(request, shared))
+                        .thenCompose(answer -> switch (answer) {
+                            case HistoryAnswer.SealRefused refused ->
+                                CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
+                            case HistoryAnswer.SealMade made ->
+                                compared.map(id -> compare(actor, made.sealed(), id, shared))
+                                        .orElseGet(() -> CompletableFuture.completedStage(
+                                                result(actor, made.sealed(), List.of(), List.of())));
+                        }));
+    }
+
+    /** A parent that sleeps may still have a shared role's old password. */
+    private static SealRequest withSharedPasswords(SealRequest request, List<Login> shared) {
+        if (request.contents() != SealRequest.Contents.BRANCH_WITH_PASSWORDS || shared.isEmpty()) {
+            return request;
+        }
+        return request.withPasswords(
+                Stream.concat(request.passwords().stream(), shared.stream().map(Seals::roleLogin))
+                        .limit(SealRequest.MOST_PASSWORDS)
+                        .toList());
     }
 
     /** Adds the roles that can log in now, and cannot on the sealed timeline. */
@@ -77,11 +95,20 @@ public final class Seals {
         return new RoleLogin(login.role(), login.verifier(), login.validUntil());
     }
 
-    private static CompletionStage<SealResult> compare(DatabaseContext actor, Sealed sealed, String databaseId) {
+    /** A shared role has its present password on every timeline, so nothing brings it back. */
+    private static CompletionStage<SealResult> compare(
+            DatabaseContext actor, Sealed sealed, String databaseId, List<Login> shared) {
+        Set<String> names = shared.stream().map(Login::role).collect(Collectors.toSet());
         return logins(actor, sealed.base())
                 .thenCombine(
                         actor.services().catalog().loginsOf(databaseId),
-                        (after, before) -> result(actor, sealed, before, after.orElse(List.of())));
+                        (after, before) -> result(
+                                actor,
+                                sealed,
+                                before,
+                                after.orElse(List.of()).stream()
+                                        .filter(login -> !names.contains(login.role()))
+                                        .toList()));
     }
 
     private static SealResult result(DatabaseContext actor, Sealed sealed, List<Login> before, List<RoleLogin> after) {

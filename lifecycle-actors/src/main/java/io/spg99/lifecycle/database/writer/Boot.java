@@ -417,6 +417,11 @@ public final class Boot {
         }
         wake.ifPresent(ColdStarts.Wake::mark);
         become(starting.accepts(accepting.writer()));
+        // A login ahead of time would find the roles as they were, and the agent's commit waits for the Safekeepers.
+        if (accepting.changesRoles()) {
+            quorum.followWriter(database, accepting.writer());
+            return Step.NOTHING;
+        }
         pools.announceWriter(database, accepting.writer());
         // Without pools there is no client to let in first. Clients whose writer was lost are waiting to commit.
         if (pools.exists() && !demand.isInterrupted()) {

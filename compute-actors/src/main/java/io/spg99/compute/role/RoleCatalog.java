@@ -1,0 +1,85 @@
+package io.spg99.compute.role;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/** Port: the catalog's shared roles. They are the truth, and each server has a copy of those that it shares. */
+public interface RoleCatalog {
+
+    /**
+     * @param keepsOwn whether the catalog keeps the database's own roles too
+     * @param isolated whether it is a branch with a password of its own, which shares nothing
+     * @param version changes with each change of its shared roles; it is empty if there are none
+     * @param newOwner the ID of the role that is to own a new database
+     */
+    record Status(
+            Sharing sharing,
+            boolean keepsOwn,
+            boolean isolated,
+            String version,
+            String appliedVersion,
+            String appliedTimeline,
+            Optional<String> newOwner) {
+
+        boolean isOutdatedOn(String timeline) {
+            return !version.equals(appliedVersion)
+                    || newOwner.isPresent()
+                    || (!version.isEmpty() && !timeline.equals(appliedTimeline));
+        }
+    }
+
+    /** @param roles they have different names, and are at least as new as the status */
+    record Wanted(Status status, List<SharedRole> roles) {}
+
+    record Change(String id, RoleDefinition before, RoleDefinition after) {}
+
+    /**
+     * What the sessions of a database have done to shared roles.
+     *
+     * @param added the roles that it begins to share, by their new IDs
+     * @param dropped the IDs of roles that end in all databases
+     * @param left the IDs of roles that this database no longer shares
+     */
+    record Changes(Map<String, RoleDefinition> added, List<Change> changed, List<String> dropped, List<String> left) {
+
+        boolean isEmpty() {
+            return added.isEmpty() && changed.isEmpty() && dropped.isEmpty() && left.isEmpty();
+        }
+    }
+
+    /**
+     * What a server has after it has applied a version.
+     *
+     * @param hidden the names of shared roles that it lacks, because a role of its own has the name
+     * @param owner the ID of the database's owner, if that is a shared role
+     * @param own its own roles by their OIDs, and by their IDs the shared ones that are members of those
+     */
+    record Applied(
+            String timeline,
+            String version,
+            List<String> hidden,
+            Optional<String> owner,
+            Map<String, RoleDefinition> own) {}
+
+    /** Leaves out the databases that the catalog does not have. */
+    CompletionStage<Map<String, Status>> status(Collection<String> databaseIds);
+
+    CompletionStage<Optional<Wanted>> wanted(String databaseId);
+
+    /** Returns those of the IDs that the catalog has, also as dropped roles. */
+    CompletionStage<Set<String>> known(Collection<String> roleIds);
+
+    /** Returns false while an older node is a member. Otherwise it keeps such nodes out from now on. */
+    CompletionStage<Boolean> beginSharing();
+
+    CompletionStage<?> change(String databaseId, Changes changes);
+
+    CompletionStage<?> applied(String databaseId, Applied applied);
+
+    /** Completes when the tenant's awake databases have applied what the catalog has, or have had their time. */
+    CompletionStage<?> announce(String tenantUser);
+}

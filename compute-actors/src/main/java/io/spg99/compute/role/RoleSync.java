@@ -1,0 +1,204 @@
+package io.spg99.compute.role;
+
+import io.spg99.compute.role.LocalRoles.Mark;
+import io.spg99.compute.role.RoleCatalog.Change;
+import io.spg99.compute.role.RoleCatalog.Changes;
+import io.spg99.compute.role.RoleCatalog.Wanted;
+import io.spg99.compute.role.SharedRoles.Request;
+import io.spg99.compute.role.SharedRoles.Server;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/**
+ * One comparison of a server's roles with the catalog's. A shared role that differs from its mark was changed by a
+ * session, and that change goes to the catalog. Then the server gets what the catalog has. A crash between any two
+ * steps leaves a state that the next comparison completes. An instance runs once, and blocks.
+ */
+final class RoleSync {
+
+    /** The catalog keeps so many of a database's own roles. The library has the same limit for {@code postgres}. */
+    static final int MOST_ROLES = 5000;
+
+    private static final Duration CATALOG_LIMIT = Duration.ofSeconds(8);
+
+    private final RoleCatalog catalog;
+    private final Server server;
+    private final Connection agent;
+    private final LocalRoles local;
+    private Wanted wanted;
+    private boolean changedCatalog;
+
+    RoleSync(RoleCatalog catalog, Server server, Connection agent, LocalRoles local, Wanted wanted) {
+        this.catalog = catalog;
+        this.server = server;
+        this.agent = agent;
+        this.local = local;
+        this.wanted = wanted;
+    }
+
+    Sharing sharing() {
+        return wanted.status().sharing();
+    }
+
+    boolean hasChangedCatalog() {
+        return changedCatalog;
+    }
+
+    /** Gives the catalog what the server's sessions have changed. */
+    void publish(Request request) throws IOException, SQLException {
+        Set<String> names = new HashSet<>(request.share());
+        wanted.roles().forEach(role -> names.add(role.name()));
+        local.readRoles(agent, server.tenantUser(), names, wanted.status().keepsOwn() ? MOST_ROLES : 0);
+        if (wanted.status().isolated()) {
+            return;
+        }
+        Changes changes = new Changes(new LinkedHashMap<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        agent.setAutoCommit(false);
+        keep(request.keep(), changes);
+        add(request.share(), changes);
+        // The marks come first. The next comparison forgets one that the catalog has never got.
+        agent.setAutoCommit(true);
+        // On another timeline, the marks and the roles are those of an earlier moment or of another database.
+        if (wanted.status().appliedTimeline().equals(server.timeline())) {
+            compare(changes);
+        }
+        if (!changes.isEmpty()) {
+            changedCatalog = true;
+            await(catalog.change(server.databaseId(), changes));
+            wanted = await(catalog.wanted(server.databaseId()))
+                    .orElseThrow(() -> new IOException("the database is gone"));
+        }
+    }
+
+    private void keep(List<String> names, Changes changes) throws SQLException {
+        for (Map.Entry<String, Long> role : local.oidsById().entrySet()) {
+            if (names.contains(local.role(role.getValue()).name())) {
+                local.forget(agent, role.getValue());
+                changes.left().add(role.getKey());
+            }
+        }
+    }
+
+    private void add(List<String> names, Changes changes) throws IOException, SQLException {
+        boolean all = sharing() == Sharing.ALL;
+        Set<String> taken = new HashSet<>();
+        for (SharedRole role : wanted.roles()) {
+            boolean first = role.way() == SharedRole.Way.FIRST;
+            if (first || (all && role.everywhere())) {
+                taken.add(role.name());
+            }
+            if (first && all && !role.everywhere()) {
+                changes.added().put(role.id(), role.definition());
+            }
+        }
+        List<Long> oids = local.roles().keySet().stream()
+                .filter(oid -> local.idOf(oid).isEmpty()
+                        && !taken.contains(local.role(oid).name()))
+                .filter(oid -> names.contains(local.role(oid).name()) || (all && !local.isLeftOver(oid)))
+                .toList();
+        if (oids.isEmpty() || !await(catalog.beginSharing())) {
+            return;
+        }
+        oids.forEach(oid -> local.name(oid, server.databaseId() + "/" + UUID.randomUUID()));
+        for (long oid : oids) {
+            Mark mark = new Mark(local.idOf(oid).orElseThrow(), local.shared(oid));
+            local.mark(agent, oid, mark);
+            changes.added().put(mark.id(), mark.agreed());
+        }
+    }
+
+    private void compare(Changes changes) {
+        Map<String, SharedRole> shared =
+                wanted.roles().stream().collect(Collectors.toMap(SharedRole::id, Function.identity()));
+        Set<String> groups = new HashSet<>(local.oidsById().keySet());
+        groups.addAll(LocalRoles.PREDEFINED);
+        local.marks().forEach((oid, mark) -> {
+            SharedRole role = shared.get(mark.id());
+            if (role == null) {
+                return;
+            }
+            if (!local.roles().containsKey(oid)) {
+                boolean everywhere = role.way() == SharedRole.Way.FIRST || sharing() == Sharing.ALL;
+                (everywhere ? changes.dropped() : changes.left()).add(role.id());
+                return;
+            }
+            // A membership in a group that has left this database stays in the others.
+            RoleDefinition before =
+                    mark.agreed().withGroups(group -> Optional.of(group).filter(groups::contains));
+            if (!before.equals(local.shared(oid))) {
+                changes.changed().add(new Change(role.id(), before, local.shared(oid)));
+            }
+        });
+    }
+
+    /** Gives the server what the catalog has, and records that. */
+    void apply() throws IOException, SQLException {
+        Set<String> lost = lostByCatalog();
+        agent.setAutoCommit(false);
+        List<String> hidden = new RoleUpdate(agent, server.tenantUser(), local, wanted)
+                .run(id -> wanted.status().isolated() || lost.contains(id));
+        Optional<String> owner = local.idOf(LocalRoles.databaseOwner(agent));
+        agent.setAutoCommit(true);
+        await(catalog.applied(
+                server.databaseId(),
+                new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own())));
+    }
+
+    /** Returns the IDs of this database's roles that the catalog lacks, after a crash or a recovery. */
+    private Set<String> lostByCatalog() throws IOException {
+        Set<String> ids = new HashSet<>(local.oidsById().keySet());
+        ids.removeIf(id -> !id.startsWith(server.databaseId() + "/"));
+        wanted.roles().forEach(role -> ids.remove(role.id()));
+        if (!ids.isEmpty()) {
+            ids.removeAll(await(catalog.known(List.copyOf(ids))));
+        }
+        return ids;
+    }
+
+    private Map<String, RoleDefinition> own() {
+        Map<String, RoleDefinition> own = new HashMap<>();
+        if (wanted.status().keepsOwn()) {
+            for (long oid : local.roles().keySet()) {
+                Optional<String> id = local.idOf(oid);
+                boolean inOwnGroup = !local.withIds(oid).equals(local.shared(oid));
+                if (id.isPresent() ? inOwnGroup : !local.isLeftOver(oid)) {
+                    own.put(id.orElse(Long.toString(oid)), local.withIds(oid));
+                }
+            }
+        }
+        return own;
+    }
+
+    static <T> T await(CompletionStage<T> answer) throws IOException {
+        return await(answer, CATALOG_LIMIT);
+    }
+
+    static <T> T await(CompletionStage<T> answer, Duration limit) throws IOException {
+        try {
+            return answer.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the comparison of roles was interrupted");
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException("the catalog did not answer about shared roles: " + e, e);
+        }
+    }
+}

@@ -1,0 +1,124 @@
+package io.spg99.compute.role;
+
+import io.spg99.storage.postgres.OsUser;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+
+/** Keeps the servers of a node in step with the shared roles in the catalog. It is thread-safe and does not block. */
+public final class SharedRoles {
+
+    /** Each comparison starts a PostgreSQL process, and a tenant can have hundreds of awake databases. */
+    private static final int AT_ONCE = 4;
+
+    /** @param loginsChanged makes the generation read its logins; it must not block */
+    public record Server(String databaseId, String tenantUser, String timeline, Path pgdata, Runnable loginsChanged) {}
+
+    /**
+     * @param share the names of the database's own roles that become shared ones
+     * @param keep the names of shared roles that become its own
+     */
+    public record Request(List<String> share, List<String> keep) {
+        public static final Request NONE = new Request(List.of(), List.of());
+
+        public Request {
+            share = List.copyOf(share);
+            keep = List.copyOf(keep);
+        }
+    }
+
+    private final OsUser user;
+    private final Executor blocking;
+    private final Set<ServerRoles> servers = ConcurrentHashMap.newKeySet();
+    private volatile Optional<RoleCatalog> catalog = Optional.empty();
+
+    public SharedRoles(OsUser user, Executor blocking) {
+        this.user = user;
+        this.blocking = blocking;
+    }
+
+    /** A server that has started before this call shares no roles. */
+    public void use(RoleCatalog next) {
+        catalog = Optional.of(next);
+    }
+
+    /** For a server whose database is in no tenant. */
+    public ServerRoles none(Server server) {
+        return new ServerRoles(Optional.empty(), server, user);
+    }
+
+    /** The server is listed before it asks the catalog, so it misses no announcement. Its directory must exist. */
+    public ServerRoles open(Server server) {
+        ServerRoles roles = new ServerRoles(catalog, server, user);
+        if (catalog.isPresent()) {
+            servers.add(roles);
+        }
+        roles.ask(blocking);
+        return roles;
+    }
+
+    public void close(ServerRoles roles) {
+        servers.remove(roles);
+    }
+
+    /** Returns true if this node has the database's writer, and that now agrees with the catalog. */
+    public CompletionStage<Boolean> sync(String databaseId, Request request) {
+        List<ServerRoles> own = matching(roles -> roles.server().databaseId().equals(databaseId));
+        return own.isEmpty()
+                ? CompletableFuture.completedStage(false)
+                : CompletableFuture.supplyAsync(
+                        () -> own.stream().anyMatch(roles -> roles.syncQuietly(request)), blocking);
+    }
+
+    /** Brings the tenant's servers up to date. */
+    public CompletionStage<?> refresh(String tenantUser) {
+        return refresh(matching(roles -> roles.server().tenantUser().equals(tenantUser)));
+    }
+
+    /** Makes up for lost announcements, and for comparisons that have failed. */
+    public CompletionStage<?> refreshAll() {
+        return refresh(matching(roles -> !roles.sharesNothing()));
+    }
+
+    private List<ServerRoles> matching(Predicate<ServerRoles> wanted) {
+        return servers.stream().filter(wanted).toList();
+    }
+
+    private CompletionStage<?> refresh(List<ServerRoles> some) {
+        if (some.isEmpty()) {
+            return CompletableFuture.completedStage(true);
+        }
+        return catalog.orElseThrow()
+                .status(some.stream().map(roles -> roles.server().databaseId()).toList())
+                .thenCompose(all -> syncAll(some.stream()
+                        .filter(roles -> Optional.ofNullable(
+                                        all.get(roles.server().databaseId()))
+                                .filter(roles::learn)
+                                .isPresent())
+                        .toList()));
+    }
+
+    private CompletionStage<Void> syncAll(List<ServerRoles> outdated) {
+        Queue<ServerRoles> left = new ConcurrentLinkedQueue<>(outdated);
+        List<CompletableFuture<?>> workers = new ArrayList<>();
+        for (int i = 0; i < Math.min(AT_ONCE, outdated.size()); i++) {
+            workers.add(CompletableFuture.runAsync(
+                    () -> {
+                        for (ServerRoles next = left.poll(); next != null; next = left.poll()) {
+                            next.syncQuietly(Request.NONE);
+                        }
+                    },
+                    blocking));
+        }
+        return CompletableFuture.allOf(workers.toArray(CompletableFuture<?>[]::new));
+    }
+}

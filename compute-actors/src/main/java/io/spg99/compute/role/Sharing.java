@@ -1,0 +1,21 @@
+package io.spg99.compute.role;
+
+/** How far a database takes part in the sharing of roles. The libraries read its digit: see {@code spg99_support.h}. */
+public enum Sharing {
+    NOTHING("0"),
+    /** It has no shared role, but the catalog keeps its own roles for a later database of its name. */
+    REPORTS("1"),
+    SOME("2"),
+    /** It is the tenant's {@code postgres}, whose roles every database with {@code shared_roles} gets. */
+    ALL("3");
+
+    private final String digit;
+
+    Sharing(String digit) {
+        this.digit = digit;
+    }
+
+    String digit() {
+        return digit;
+    }
+}

@@ -1,0 +1,182 @@
+package io.spg99.lifecycle.catalog;
+
+import static io.spg99.lifecycle.catalog.Queries.scan;
+
+import io.spg99.gateway.login.AddressRanges;
+import io.spg99.gateway.login.PoolMode;
+import io.spg99.gateway.login.TenantDirectory.Database;
+import io.spg99.gateway.login.TenantDirectory.Tenant;
+import io.spg99.storage.postgres.LogNames;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds whom a login means. One query serves every kind of user, so its duration does not tell which users exist.
+ *
+ * <p>Roles of several tenants may have one name. With the tenant's user, as in {@code reader.tnt_…}, it is unique.
+ * Without it, the tenant counts whose role has first logged in that way, or else the oldest role.
+ */
+final class LoginQuery {
+
+    /** A condition on a shared role's definition. */
+    static final String CAN_LOG_IN =
+            "definition ->> 'login' = 'true' AND starts_with(definition ->> 'password', 'SCRAM-SHA-256$')";
+
+    private static final String IS_VALID =
+            "coalesce((definition ->> 'valid_until')::timestamp > now() AT TIME ZONE 'UTC', true)";
+
+    /**
+     * Tools log in to {@code postgres} to create a database. A role that it only lists may do that too, if it gains
+     * nothing else by it: no other right, and no client address that its first database refuses.
+     */
+    private static final String MAY_VISIT = """
+            r.definition ->> 'createdb' = 'true' AND r.definition ->> 'createrole' = 'false'
+            AND NOT EXISTS (SELECT FROM jsonb_object_keys(r.definition) field WHERE starts_with(field, 'in '))
+            AND NOT EXISTS (
+                SELECT FROM catalog.allowed_addresses first WHERE first.database_id = split_part(r.id, '/', 1)
+                AND NOT EXISTS (SELECT FROM catalog.allowed_addresses WHERE database_id = d.id AND ranges <@ first.ranges))""";
+
+    /** Describes {@code d}. A branch's own verifier is read only for the database that the login names. */
+    private static final String DATABASE = """
+            t.pg_user, d.name, d.id, d.view ->> 'pool_mode',
+            (SELECT ranges FROM catalog.allowed_addresses WHERE database_id = d.id), t.name,
+            EXISTS (SELECT FROM catalog.unfinished_import WHERE database_id = d.id),
+            d.view ->> 'logical_replication' = 'true', d.view -> 'more' ->> 'role_pool_mode',
+            EXISTS (SELECT FROM catalog.sql_database WHERE database_id = d.id AND NOT allows_connections)""";
+
+    private static final String WITH_ONE = text("=");
+
+    /** For the empty name, which means all databases of the tenant. */
+    private static final String WITH_ALL = text("<>");
+
+    private static final int TENANT = 1;
+    private static final int OF_OTHER_DATABASE = 3;
+
+    /** No password has this stored key. */
+    private static final String NO_KEYS = "A".repeat(43) + "=:" + "A".repeat(43) + "=";
+
+    private LoginQuery() {}
+
+    /** The kinds of rows, in their order: the tenant's user, a role of the database, and a role of another one. */
+    private static String text(String comparison) {
+        return """
+            WITH asked AS NOT MATERIALIZED (SELECT ? AS name, ? AS role, ? AS tenant, ? AS database),
+            candidate AS (
+                SELECT d.id, l.role, l.verifier, l.created_at
+                FROM asked JOIN catalog.database d ON d.name = asked.database
+                     JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
+                WHERE coalesce(l.valid_until > now(), true) AND NOT EXISTS (
+                    SELECT FROM catalog.shared_role r
+                    WHERE r.tenant_id = d.tenant_id AND r.name = l.role AND starts_with(r.id, d.id || '/'))
+                UNION ALL
+                SELECT d.id, r.name, r.definition ->> 'password', greatest(r.created_at, d.created_at)
+                FROM asked JOIN catalog.shared_role r ON r.name IN (asked.name, asked.role)
+                     JOIN catalog.database d ON d.tenant_id = r.tenant_id AND d.name = asked.database,
+                     LATERAL (SELECT id, way FROM catalog.database_role WHERE database_id = d.id AND name = r.name
+                              ORDER BY way, created_at, id LIMIT 1) meant
+                WHERE meant.id = r.id AND %4$s AND (meant.way < 3 OR %5$s) AND (meant.way = 0 OR (
+                    NOT EXISTS (SELECT FROM catalog.login WHERE database_id = d.id AND role = r.name)
+                    AND NOT EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND r.name = ANY (hidden))))),
+            found AS (
+                SELECT 2 AS kind, l.role, l.verifier, NULL, true, %3$s
+                FROM asked, candidate l JOIN catalog.database d USING (id)
+                     JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
+                     LEFT JOIN catalog.plain_name p ON p.tenant_id = t.id AND p.database = d.name AND p.role = l.role
+                WHERE (l.role = asked.name OR t.pg_user = asked.tenant) AND NOT %1$s
+                ORDER BY t.pg_user = asked.tenant DESC, p.since, l.created_at, d.id LIMIT 1),
+            elsewhere AS (
+                SELECT r.tenant_id, r.name AS role, r.definition ->> 'password' AS verifier, 0 AS rank, r.created_at
+                FROM asked JOIN catalog.shared_role r ON r.name IN (asked.name, asked.role) WHERE %4$s
+                UNION ALL
+                SELECT d.tenant_id, l.role, l.verifier, CASE WHEN d.name IS NULL THEN 2 ELSE 1 END, l.created_at
+                FROM asked JOIN catalog.login l ON l.role IN (asked.name, asked.role)
+                     JOIN catalog.database d ON d.id = l.database_id
+                WHERE coalesce(l.valid_until > now(), true)
+                    AND NOT EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id))
+            (SELECT 1 AS kind, t.pg_user, t.verifier, p.verifier,
+                    EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
+                        OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> ''), %3$s
+             FROM asked JOIN catalog.tenant t ON t.pg_user = asked.name AND NOT t.deleting
+                  LEFT JOIN catalog.database d ON d.tenant_id = t.id AND d.name %2$s asked.database
+                  LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = asked.database AND NOT %1$s)
+            UNION ALL
+            TABLE found
+            UNION ALL
+            (SELECT 3, l.role, l.verifier, NULL, EXISTS (
+                        SELECT FROM catalog.database d JOIN catalog.branch_password ON database_id = d.id
+                        WHERE d.tenant_id = t.id AND d.name = asked.database),
+                    t.pg_user, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+             FROM asked, elsewhere l JOIN catalog.tenant t ON t.id = l.tenant_id AND NOT t.deleting
+             WHERE NOT EXISTS (TABLE found) AND (l.role = asked.name OR t.pg_user = asked.tenant)
+                 AND l.verifier ~ '^SCRAM-SHA-256[$]4096:[^$]{22}==[$]'
+             ORDER BY t.pg_user = asked.tenant DESC, l.rank, l.created_at, l.verifier LIMIT 1)
+            ORDER BY kind""".formatted(KeyBranches.IS_OUTDATED, comparison, DATABASE, CAN_LOG_IN + " AND " + IS_VALID, MAY_VISIT);
+    }
+
+    /**
+     * A role that the database lacks is returned without a database. It has the same salt for every name of a database,
+     * and a salt that looks like that of an unknown user, so only its password reveals anything.
+     */
+    static Optional<Tenant> run(Connection connection, String user, String database) throws SQLException {
+        int dot = user.lastIndexOf('.');
+        return scan(
+                connection,
+                0,
+                database.isEmpty() ? WITH_ALL : WITH_ONE,
+                rows -> rows.next() ? Optional.of(tenant(rows, database)) : Optional.empty(),
+                user,
+                user.substring(0, Math.max(0, dot)),
+                user.substring(dot + 1),
+                database);
+    }
+
+    private static Tenant tenant(ResultSet rows, String database) throws SQLException {
+        int kind = rows.getInt(1);
+        String role = rows.getString(2);
+        String verifier = rows.getString(3);
+        String owner = rows.getString(6);
+        if (kind == OF_OTHER_DATABASE) {
+            // A branch has its parent's roles without their passwords, so that password is wrong there.
+            boolean isBranch = rows.getBoolean(5);
+            return new Tenant(
+                    role,
+                    isBranch ? verifier.substring(0, verifier.lastIndexOf('$') + 1) + NO_KEYS : verifier,
+                    Map.of(),
+                    owner);
+        }
+        Map<String, Database> databases = new HashMap<>();
+        do {
+            if (database.equals(rows.getString(7))) {
+                // The Gateway itself knows only the ID.
+                LogNames.put(rows.getString(8), rows.getString(11), database);
+            }
+            if (rows.getString(7) != null) {
+                databases.put(rows.getString(7), database(rows));
+            }
+            // Another tenant's role may have this tenant's name. Its row comes later, and is not meant.
+        } while (kind == TENANT && rows.next() && rows.getInt(1) == TENANT);
+        return new Tenant(role, verifier, databases, owner);
+    }
+
+    private static Database database(ResultSet row) throws SQLException {
+        return new Database(
+                row.getString(8),
+                poolMode(row.getString(9), PoolMode.TRANSACTION),
+                Optional.ofNullable(row.getString(4)),
+                AddressRanges.parse(AllowedAddressRows.ranges(row, 10)),
+                row.getBoolean(12),
+                row.getBoolean(13),
+                poolMode(row.getString(14), PoolMode.SESSION),
+                row.getBoolean(5),
+                row.getBoolean(15));
+    }
+
+    private static PoolMode poolMode(@Nullable String stored, PoolMode usual) {
+        return Optional.ofNullable(stored).flatMap(PoolMode::parse).orElse(usual);
+    }
+}

@@ -1,0 +1,319 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.compute.role.SharedRole;
+import io.spg99.compute.role.SharedRoles;
+import io.spg99.lifecycle.catalog.DatabaseRow;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.NewRoles;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Limits;
+import io.spg99.settings.DatabaseSetting;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Decides which roles the operations share with which database, and has the databases' writers do that. */
+public final class RoleSharing {
+
+    /** A writer that is being replaced serves no request for a moment. */
+    private static final Duration WRITER_LIMIT = Duration.ofSeconds(10);
+
+    /** The library lets {@code postgres} have so many roles. */
+    private static final int MOST_IN_POSTGRES = 5000;
+
+    private static final int MOST_NAMED = 20;
+
+    private final OperationServices services;
+    private final SharedRoleRows rows;
+
+    RoleSharing(OperationServices services) {
+        this.services = services;
+        this.rows = services.catalog().roles();
+    }
+
+    /** Returns the shared roles with these names in a database, and first makes its own ones shared. It must be awake. */
+    private CompletionStage<List<SharedRole>> publish(String databaseId, List<String> names) {
+        if (names.isEmpty()) {
+            return completedStage(List.of());
+        }
+        return rows.named(databaseId, names)
+                .thenCompose(shared -> shared.size() == names.size()
+                        ? completedStage(shared)
+                        : rows.isFromBranch(databaseId)
+                                .thenCompose(fromBranch -> {
+                                    if (fromBranch) {
+                                        throw new Refused(
+                                                Refused.Kind.FORBIDDEN,
+                                                "permission denied to share a role of this database",
+                                                Map.of(),
+                                                new Refused.Words(
+                                                        "",
+                                                        "It is a copy of a branch with a password of its own.",
+                                                        "Create the role in another database of the tenant."));
+                                    }
+                                    return services.require(Feature.SHARED_ROLES);
+                                })
+                                .thenCompose(open -> sync(databaseId, new SharedRoles.Request(names, List.of())))
+                                .thenCompose(synced -> rows.named(databaseId, names)));
+    }
+
+    private CompletionStage<Void> sync(String databaseId, SharedRoles.Request request) {
+        return OperationServices.POLLS
+                .poll(() -> services.roleServers().sync(databaseId, request), synced -> synced, WRITER_LIMIT)
+                .thenAccept(synced -> {
+                    if (!synced) {
+                        throw Refused.unavailable(
+                                "the database cannot change its shared roles now: end transactions that have changed a role, and try again");
+                    }
+                });
+    }
+
+    /** Makes a role that a database has only received its own. The database must be awake. */
+    public CompletionStage<Void> keep(String databaseId, String role) {
+        return sync(databaseId, new SharedRoles.Request(List.of(), List.of(role)));
+    }
+
+    /** Shares a database's own role if it has {@code CREATEDB}, which only that database knows. Wakes it. */
+    public CompletionStage<Optional<SharedRole>> publishIfCreatesDatabases(Entry home, String role) {
+        return services.inDatabase(
+                        home.tenant(),
+                        home.spec(),
+                        session -> session.hasRows("SELECT FROM pg_roles WHERE rolname = ? AND rolcreatedb", role))
+                .thenCompose(creates -> publish(home.spec().databaseId(), creates ? List.of(role) : List.of()))
+                .thenApply(shared -> shared.stream().findFirst());
+    }
+
+    /** Runs a query as the tenant's user. Wakes the database. */
+    public CompletionStage<List<String>> read(Entry database, String query) {
+        return services.inDatabase(database.tenant(), database.spec(), session -> session.texts(query));
+    }
+
+    public CompletionStage<?> seenByAllGateways() {
+        return services.seenByAllGateways();
+    }
+
+    // ---- CREATE DATABASE and DROP DATABASE ----
+
+    /** As in PostgreSQL, a role copies the databases that it owns, and templates. */
+    CompletionStage<Void> requireMayCopy(Caller.Session session, Optional<Entry> template) {
+        if (template.isEmpty()
+                || session.isTenant()
+                || template.get().spec().name().equals(DatabaseNames.DEFAULT_TEMPLATE)) {
+            return completedStage(null);
+        }
+        Entry source = template.get();
+        return services.targets()
+                .owns(session, source)
+                .thenCompose(owns -> owns || !source.attributes().template()
+                        ? completedStage(owns)
+                        : roleOf(session)
+                                .thenCompose(role -> role.map(
+                                                found -> rows.isIn(source.spec().databaseId(), found.id()))
+                                        .orElseGet(() -> completedStage(false))))
+                .thenAccept(allowed -> {
+                    if (!allowed) {
+                        throw Refused.of(
+                                Refused.Kind.FORBIDDEN,
+                                "permission denied to copy database \""
+                                        + source.spec().name() + "\"");
+                    }
+                });
+    }
+
+    private CompletionStage<Optional<SharedRole>> roleOf(Caller.Session session) {
+        return session.isTenant()
+                ? completedStage(Optional.empty())
+                : rows.named(session.database().spec().databaseId(), session.role());
+    }
+
+    /** Returns the limits of the role's first database, which it must not escape by a login to another one. */
+    CompletionStage<Limits> limitsOf(Caller.Session session) {
+        return roleOf(session)
+                .thenCompose(
+                        role -> role.map(found -> services.catalog().siblings().withId(found.firstDatabaseId()))
+                                .orElseGet(() -> completedStage(Optional.empty())))
+                .thenApply(first -> first.map(entry -> entry.view().limits()).orElse(Limits.NONE));
+    }
+
+    /** @param owner empty for the tenant's user */
+    CompletionStage<NewRoles> ofNew(Caller caller, Optional<String> owner, Optional<DatabaseRow> template) {
+        if (!(caller instanceof Caller.Session session)) {
+            return completedStage(NewRoles.NONE);
+        }
+        Optional<String> creator = Optional.of(session.role()).filter(role -> !session.isTenant());
+        Optional<String> templateId = template.map(row -> row.spec().databaseId());
+        List<String> names =
+                Stream.concat(owner.stream(), creator.stream()).distinct().toList();
+        return publish(session.database().spec().databaseId(), names)
+                .thenCombine(
+                        templateId.map(rows::isFromBranch).orElseGet(() -> completedStage(false)),
+                        (named, fromBranch) -> new NewRoles(
+                                named,
+                                owner,
+                                creator.map(name -> named.stream()
+                                        .filter(role -> role.name().equals(name))
+                                        .findFirst()
+                                        .orElseThrow(() -> Refused.unavailable(
+                                                "the session's role has just been changed: try again"))
+                                        .id()),
+                                templateId,
+                                fromBranch,
+                                services.membersWithout()
+                                        .apply(Feature.SHARED_ROLES.format())
+                                        .isEmpty()));
+    }
+
+    /** Tells the session which roles a new database has got, and {@code postgres} that it has to list them. */
+    CompletionStage<?> announce(Caller caller, List<String> shared) {
+        if (shared.isEmpty() || !(caller instanceof Caller.Session session)) {
+            return completedStage(true);
+        }
+        session.shared().accept(shared);
+        return services.roleServers().refresh(session.tenant().pgUser());
+    }
+
+    CompletionStage<?> dropped(Caller.Session session, String databaseId) {
+        return roleOf(session).thenCompose(role -> rows.dropped(databaseId, role.map(SharedRole::id)));
+    }
+
+    // ---- statements that run in another database ----
+
+    /** Runs the statement there, as the caller's role. A grantee that the database lacks is shared with it first. */
+    CompletionStage<?> run(Caller caller, Found found, Change.Statement statement) {
+        if (!(caller instanceof Caller.Session session)) {
+            throw new IllegalArgumentException("only a session has statements");
+        }
+        return missing(found, statement.grantees())
+                .thenCompose(names -> publish(session.database().spec().databaseId(), names))
+                .thenCompose(roles -> roles.isEmpty()
+                        ? execute(session, found, statement.sql())
+                        : shareAndExecute(session, found, roles, statement.sql()));
+    }
+
+    /** A role that the database has already is the one that the statement means. A branch gets no other. */
+    private CompletionStage<List<String>> missing(Found found, List<String> names) {
+        if (names.isEmpty()) {
+            return completedStage(List.of());
+        }
+        return services.catalog()
+                .siblings()
+                .withId(found.id())
+                .thenCompose(entry -> entry.filter(Entry::ownPassword).isPresent()
+                        ? completedStage(List.of())
+                        : services.inDatabase(
+                                found.tenant(),
+                                found.row().spec(),
+                                session -> session.texts(
+                                        "SELECT name FROM unnest(?) name WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = name)",
+                                        names)));
+    }
+
+    /** A statement that fails leaves the database without the roles. */
+    private CompletionStage<Boolean> shareAndExecute(
+            Caller.Session session, Found found, List<SharedRole> roles, String sql) {
+        List<String> ids = roles.stream().map(SharedRole::id).toList();
+        return rows.share(found.id(), ids)
+                // This statement wakes the database again if it has fallen asleep meanwhile.
+                .thenCompose(shared -> execute(session, found, "SELECT"))
+                .thenCompose(awake -> sync(found.id(), SharedRoles.Request.NONE))
+                .thenCompose(applied -> execute(session, found, sql))
+                .exceptionallyCompose(failure -> rows.unshare(found.id(), ids)
+                        .thenCompose(undone ->
+                                services.roleServers().refresh(session.tenant().pgUser()))
+                        .thenCompose(applied -> CompletableFuture.failedStage(failure)))
+                .thenCompose(done -> {
+                    session.shared().accept(roles.stream().map(SharedRole::name).toList());
+                    return services.seenByAllGateways().thenApply(seen -> true);
+                });
+    }
+
+    private CompletionStage<Boolean> execute(Caller.Session caller, Found found, String sql) {
+        return services.inDatabase(found.tenant(), found.row().spec(), session -> {
+            if (!caller.isTenant()) {
+                session.execute("SET ROLE \"" + caller.role().replace("\"", "\"\"") + '"');
+            }
+            session.execute(sql);
+            return true;
+        });
+    }
+
+    // ---- the setting shared_roles ----
+
+    static void requireOffInBranch(Map<DatabaseSetting, String> settings) {
+        if (Boolean.parseBoolean(settings.get(DatabaseSetting.SHARED_ROLES))) {
+            throw inBranch();
+        }
+    }
+
+    private static Refused inBranch() {
+        return Refused.badField(
+                DatabaseSetting.SHARED_ROLES.field(),
+                "a branch with a password of its own cannot have shared_roles: copy the database with CREATE DATABASE ... TEMPLATE");
+    }
+
+    /** Runs a change of settings. If it changes {@code shared_roles}, the result waits until that is in effect. */
+    CompletionStage<Applied> changing(
+            Found found, Map<DatabaseSetting, String> values, Supplier<CompletionStage<Applied>> change) {
+        String wanted = values.get(DatabaseSetting.SHARED_ROLES);
+        if (wanted == null
+                || wanted.equals(
+                        DatabaseSetting.SHARED_ROLES.valueIn(found.row().shown().more()))) {
+            return change.get();
+        }
+        return (Boolean.parseBoolean(wanted) ? requireNoCollision(found) : CompletableFuture.<Void>completedStage(null))
+                .thenCompose(free -> change.get())
+                .thenCompose(applied -> services.roleServers()
+                        .refresh(found.tenant().pgUser())
+                        .thenCompose(refreshed -> services.catalog().databases().knownToAllGateways())
+                        .thenApply(known -> applied));
+    }
+
+    /** Wakes the database. For {@code postgres} that is needed in any case, because its writer shares its roles. */
+    private CompletionStage<Void> requireNoCollision(Found found) {
+        DatabaseSpec database = found.row().spec();
+        boolean isPostgres = database.name().equals(SiblingRows.POSTGRES);
+        return services.catalog()
+                .siblings()
+                .withId(found.id())
+                .thenCompose(entry -> {
+                    if (entry.filter(Entry::ownPassword).isPresent()) {
+                        throw inBranch();
+                    }
+                    return rows.notYetIn(database);
+                })
+                .thenCompose(names -> names.isEmpty() && !isPostgres
+                        ? completedStage(List.<String>of())
+                        : services.inDatabase(found.tenant(), database, session -> {
+                            if (isPostgres && session.hasRows("SELECT FROM pg_roles OFFSET " + MOST_IN_POSTGRES)) {
+                                throw Refused.conflict("the database \"postgres\" can share at most " + MOST_IN_POSTGRES
+                                        + " roles: drop some first");
+                            }
+                            return session.texts(
+                                    "SELECT rolname FROM pg_roles WHERE rolname = ANY (?) ORDER BY 1", names);
+                        }))
+                .thenAccept(taken -> {
+                    if (!taken.isEmpty()) {
+                        throw Refused.conflict(
+                                "shared_roles stays off, because these roles of the database have the names of shared ones: %s; rename or drop them first"
+                                        .formatted(listed(taken)));
+                    }
+                });
+    }
+
+    /** Returns the first names in quotes, and the number of the others. */
+    public static String listed(List<String> names) {
+        return names.stream().limit(MOST_NAMED).map(name -> '"' + name + '"').collect(Collectors.joining(", "))
+                + (names.size() > MOST_NAMED ? " and " + (names.size() - MOST_NAMED) + " more" : "");
+    }
+}

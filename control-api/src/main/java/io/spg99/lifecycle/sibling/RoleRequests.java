@@ -1,0 +1,221 @@
+package io.spg99.lifecycle.sibling;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.compute.role.SharedRole;
+import io.spg99.compute.sibling.SiblingAnswer;
+import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.gateway.login.AddressRanges;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.operation.RoleSharing;
+import io.spg99.lifecycle.operation.SessionRules;
+import io.spg99.settings.DatabaseSetting;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/** Answers the requests that are about roles, and that change no database. */
+record RoleRequests(SiblingContext context) {
+
+    private static final String DUPLICATE_OBJECT = "42710";
+
+    /** {@code pg_dumpall} goes on to wake each database, but with {@code --globals-only} it would not expect that. */
+    private static final int MOST_DATABASES = 1000;
+
+    /** The answer must fit into one message between nodes. */
+    private static final int MOST_BYTES = 200_000;
+
+    private static final String ROLES = """
+            SELECT to_json(r) FROM (
+                SELECT rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolconnlimit,
+                       rolvaliduntil, rolreplication, rolbypassrls
+                FROM pg_roles WHERE oid >= 16384 AND rolname <> session_user ORDER BY oid LIMIT 10000) r""";
+
+    private SharedRoleRows rows() {
+        return context.catalog().roles();
+    }
+
+    private RoleSharing sharing() {
+        return context.api().operations().roles();
+    }
+
+    static SiblingAnswer notice(List<String> roles, String database) {
+        return SiblingAnswer.notice(
+                (roles.size() == 1 ? "role %s is" : "roles %s are").formatted(RoleSharing.listed(roles))
+                        + " now shared with database \"" + database + "\"",
+                "");
+    }
+
+    /** The server has found the role, and has checked that the session may change it. */
+    CompletionStage<SiblingAnswer> check(SiblingRequest request, Entry database) {
+        String name = request.option("name").orElseThrow();
+        return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
+                .orElseThrow()) {
+            case "create" -> create(database, name, role);
+            case "drop" ->
+                role.map(shared -> drop(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
+            default ->
+                role.isEmpty()
+                        ? completedStage(SiblingAnswer.DONE)
+                        : rename(database, request.option("to").orElseThrow());
+        });
+    }
+
+    private CompletionStage<SiblingAnswer> create(Entry database, String name, Optional<SharedRole> role) {
+        if (role.filter(shared -> shared.way() == SharedRole.Way.RECEIVED && !shared.everywhere())
+                        .isEmpty()
+                || database.spec().name().equals(SiblingRows.POSTGRES)) {
+            boolean fromElsewhere =
+                    role.filter(shared -> shared.way() != SharedRole.Way.FIRST).isPresent();
+            throw new Refusal(
+                    DUPLICATE_OBJECT,
+                    "role \"" + name + "\" already exists",
+                    fromElsewhere
+                            ? "Another database of the tenant shares it. ALTER ROLE changes it in all of them."
+                            : "");
+        }
+        return sharing()
+                .keep(database.spec().databaseId(), name)
+                .thenApply(kept -> SiblingAnswer.notice(
+                        "role \"" + name + "\" was shared with this database, and is its own role from now on", ""));
+    }
+
+    /** Elsewhere than in its first database or in {@code postgres}, only that one database loses the role. */
+    private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role) {
+        boolean inPostgres = database.spec().name().equals(SiblingRows.POSTGRES)
+                && Boolean.parseBoolean(
+                        DatabaseSetting.SHARED_ROLES.valueIn(database.view().more()));
+        if (role.way() != SharedRole.Way.FIRST && !inPostgres) {
+            if (role.everywhere()) {
+                throw new Refusal(
+                        Refusal.DENIED,
+                        "permission denied to drop role",
+                        "Role \"" + role.name() + "\" belongs to the database \"postgres\".",
+                        "Connect to \"postgres\", and drop it there.");
+            }
+            return completedStage(SiblingAnswer.DONE);
+        }
+        return rows().ownedBy(role.id()).thenApply(owned -> {
+            if (!owned.isEmpty()) {
+                throw new Refusal(
+                        "2BP01",
+                        "role \"" + role.name() + "\" cannot be dropped because some objects depend on it",
+                        owned.stream().map(name -> "owner of database " + name).collect(Collectors.joining("\n")),
+                        "");
+            }
+            return SiblingAnswer.DONE;
+        });
+    }
+
+    /** The role would otherwise take the place of the other one in each database that has both. */
+    private CompletionStage<SiblingAnswer> rename(Entry database, String to) {
+        return rows().isNameTakenElsewhere(database.spec(), to).thenApply(taken -> {
+            if (taken) {
+                throw new Refusal(
+                        DUPLICATE_OBJECT, "role \"" + to + "\" already exists", "It is a shared role of the tenant.");
+            }
+            return SiblingAnswer.DONE;
+        });
+    }
+
+    /**
+     * Prepares the login of a role with {@code CREATEDB} to {@code postgres}, which then lists the role. The Gateway
+     * looks the login up again, and so decides.
+     *
+     * @param create creates that database
+     */
+    CompletionStage<SiblingAnswer> visit(SiblingRequest request, Supplier<CompletionStage<SiblingAnswer>> create) {
+        String role = request.option(SiblingRequest.AS_ROLE).orElseThrow();
+        String verifier = request.option("verifier").orElseThrow();
+        return rows().proved(request.caller(), role, verifier)
+                .thenCompose(shared -> shared.isPresent() || !context.enabled()
+                        ? completedStage(shared)
+                        : publish(request, role, verifier))
+                .thenCompose(shared -> shared.filter(found -> found.definition().is("createdb"))
+                                .isEmpty()
+                        ? completedStage(SiblingAnswer.DONE)
+                        : rows().hasPostgres(request.caller())
+                                .thenCompose(exists -> exists
+                                        ? sharing().seenByAllGateways().thenApply(seen -> SiblingAnswer.DONE)
+                                        : create.get()));
+    }
+
+    private CompletionStage<Optional<SharedRole>> publish(SiblingRequest request, String role, String verifier) {
+        AddressRanges client =
+                AddressRanges.parse(request.option("client").stream().toList());
+        return rows().homeOf(request.caller(), role, verifier)
+                .thenCompose(id -> id.map(context.rows()::withId).orElseGet(() -> completedStage(Optional.empty())))
+                .thenCompose(home -> home.filter(entry -> SessionRules.whyAlone(entry)
+                                        .isEmpty()
+                                && AddressRanges.parse(entry.addresses()).allowsAllOf(client))
+                        .map(entry -> sharing().publishIfCreatesDatabases(entry, role))
+                        .orElseGet(() -> completedStage(Optional.empty())));
+    }
+
+    /** Returns the roles of all databases that the caller may reach. Of several with one name, it has the first. */
+    CompletionStage<SiblingAnswer> listOthers(Entry caller) {
+        if (!context.enabled() || SessionRules.whyAlone(caller).isPresent()) {
+            return completedStage(SiblingAnswer.ofRoles("[]", Optional.empty()));
+        }
+        return context.rows().page(caller.spec(), "", MOST_DATABASES + 1).thenCompose(all -> {
+            CompletionStage<Listed> listed = completedStage(new Listed(all.size() <= MOST_DATABASES));
+            for (Entry other : all.size() <= MOST_DATABASES ? all : List.<Entry>of()) {
+                if (!other.spec().databaseId().equals(caller.spec().databaseId()) && canRead(caller, other)) {
+                    listed = listed.thenCompose(some -> sharing()
+                            .read(other, ROLES)
+                            .handle((roles, failure) -> some.add(Optional.ofNullable(roles))));
+                }
+            }
+            return listed.thenApply(Listed::answer);
+        });
+    }
+
+    private static boolean canRead(Entry caller, Entry other) {
+        return other.attributes().allowsConnections()
+                && !other.importing()
+                && AddressRanges.parse(other.addresses()).allowsAllOf(AddressRanges.parse(caller.addresses()));
+    }
+
+    /** Collects rows of {@code pg_roles}. One stage at a time uses it. */
+    private static final class Listed {
+        private final Map<String, String> rows = new TreeMap<>();
+        private int bytes;
+        private boolean complete;
+
+        Listed(boolean complete) {
+            this.complete = complete;
+        }
+
+        /** @param roles empty if a database has not answered */
+        Listed add(Optional<List<String>> roles) {
+            complete &= roles.isPresent();
+            for (String row : roles.orElse(List.of())) {
+                String name = Json.read(row, JsonNode.class).path("rolname").asText();
+                if (!rows.containsKey(name)) {
+                    bytes += row.getBytes(StandardCharsets.UTF_8).length + 1;
+                    complete &= bytes <= MOST_BYTES;
+                    rows.compute(name, (same, none) -> bytes <= MOST_BYTES ? row : null);
+                }
+            }
+            return this;
+        }
+
+        SiblingAnswer answer() {
+            return SiblingAnswer.ofRoles(
+                    "[" + String.join(",", rows.values()) + "]",
+                    complete
+                            ? Optional.empty()
+                            : Optional.of(
+                                    "the dump may lack roles that only the tenant's other databases have: 'spg99 db export' dumps one database with its roles"));
+        }
+    }
+}

@@ -1,0 +1,429 @@
+package io.spg99.tests;
+
+import static io.spg99.testing.rules.Limits.HANG;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Which databases a role reaches, and what a change of it does to them. {@link RecipesIT} has the usual ways to get one. */
+@Slow
+@ExtendWith(SharedDev.class)
+class SharedRolesIT {
+
+    private static final String WRONG_PASSWORD = "28P01";
+    private static final String NOT_PERMITTED = "28000";
+    private static final String NO_DATABASE = "3D000";
+    private static final String DENIED = "42501";
+    private static final String OK = "ok";
+
+    private static final String ROLES =
+            "SELECT rolname FROM pg_roles WHERE oid >= 16384 AND rolname <> current_user ORDER BY 1";
+
+    private final DevProcess dev;
+    private final OwnTenant tenant;
+
+    SharedRolesIT(DevProcess dev) {
+        this.dev = dev;
+        this.tenant = OwnTenant.create(dev);
+    }
+
+    @AfterEach
+    void deleteTenant() {
+        tenant.close();
+    }
+
+    /** Returns the first value of the last statement, or the SQLSTATE of the login or of the statement that fails. */
+    private String plain(String user, String password, String database, String... statements) {
+        String outcome = OK;
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(database), user, password);
+                Statement statement = connection.createStatement()) {
+            for (String sql : statements) {
+                outcome = statement.execute(sql) && statement.getResultSet().next()
+                        ? statement.getResultSet().getString(1)
+                        : OK;
+            }
+            return outcome;
+        } catch (SQLException refused) {
+            return String.valueOf(refused.getSQLState());
+        }
+    }
+
+    private String as(String role, String password, String database, String... statements) {
+        return plain(role + "." + tenant.user(), password, database, statements);
+    }
+
+    private String notices(String database, String sql) throws SQLException {
+        try (Connection connection = tenant.connect(database);
+                Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            List<String> texts = new ArrayList<>();
+            for (SQLWarning next = statement.getWarnings(); next != null; next = next.getNextWarning()) {
+                texts.add(next.getMessage());
+            }
+            return String.join("\n", texts);
+        }
+    }
+
+    /** A copy starts once by itself, which must be over before a test counts its starts. */
+    private void sleep(String database) throws SQLException {
+        tenant.execute(database, "SELECT");
+        dev.api().stop(tenant.name(), database);
+    }
+
+    private ApiClient.Answer set(String database, boolean sharedRoles) {
+        return dev.api().call("PATCH", tenant.path(database), "{\"shared_roles\":" + sharedRoles + "}");
+    }
+
+    private void restore(String database, String point) {
+        ApiClient.Answer answer = dev.api().post(tenant.path(database + "/restore"), "{\"at\":\"" + point + "\"}");
+        assertEquals(2, answer.status() / 100, answer::toString);
+        await().atMost(HANG)
+                .until(() -> !tenant.get(database).body().path("restoring").asBoolean(true));
+    }
+
+    @Test
+    void givenSleepingDatabases_whenAPasswordChanges_thenNoneWakesAndTheOldOneOpensNone() throws SQLException {
+        assertNoneWakes(3);
+    }
+
+    @Test
+    @LongRunning
+    @Tag("share-5")
+    void given200SleepingDatabases_whenAPasswordChanges_thenNoneWakesAndTheOldOneOpensNone() throws SQLException {
+        assertNoneWakes(200);
+    }
+
+    private void assertNoneWakes(int count) throws SQLException {
+        tenant.execute("postgres", "CREATE USER web PASSWORD 'old'");
+        Map<String, JsonNode> generations = new LinkedHashMap<>();
+        for (int i = 0; i < count; i++) {
+            String database = "customer_" + i;
+            tenant.execute("postgres", "CREATE DATABASE " + database);
+            assertEquals(OK, as("web", "old", database));
+            dev.api().stop(tenant.name(), database);
+            generations.put(database, tenant.get(database).body().path("generation"));
+        }
+
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'", "ALTER ROLE web SET work_mem = '7MB'");
+
+        for (String database : generations.keySet()) {
+            assertEquals(WRONG_PASSWORD, as("web", "old", database));
+            JsonNode now = tenant.get(database).body();
+            assertEquals("stopped", now.path("state").asText());
+            assertEquals(generations.get(database), now.path("generation"));
+        }
+        assertEquals("7MB", as("web", "new", "customer_0", "SHOW work_mem"));
+    }
+
+    @Test
+    void givenRolesOfPostgres_whenTheyChange_thenAwakeAndSleepingDatabasesFollow() throws SQLException {
+        tenant.execute(
+                "postgres",
+                "CREATE ROLE readers IN ROLE pg_read_all_data",
+                "CREATE USER one PASSWORD '1' IN ROLE readers VALID UNTIL '2999-01-01 10:00+02'",
+                "CREATE USER two PASSWORD '2' BYPASSRLS",
+                "CREATE USER gone PASSWORD '3'",
+                "CREATE USER needed PASSWORD '4'",
+                "ALTER ROLE one SET search_path = \"$user\", \"it's\", public",
+                "CREATE DATABASE awake",
+                "CREATE DATABASE asleep");
+        for (String database : List.of("awake", "asleep")) {
+            tenant.execute(
+                    database,
+                    "CREATE TABLE item AS SELECT 7",
+                    "ALTER TABLE item OWNER TO needed",
+                    "CREATE TABLE of_two ()",
+                    "ALTER TABLE of_two OWNER TO two");
+            assertEquals("7", as("one", "1", database, "TABLE item"));
+        }
+        sleep("asleep");
+
+        tenant.execute(
+                "postgres",
+                "REVOKE readers FROM one",
+                "ALTER ROLE one RENAME TO between_them; ALTER ROLE two RENAME TO one; ALTER ROLE between_them RENAME TO two",
+                "DROP ROLE gone, needed");
+
+        String definitions = """
+                SELECT (rolname, rolcanlogin, rolbypassrls, rolvaliduntil, rolconfig,
+                        array(SELECT roleid::regrole FROM pg_auth_members WHERE member = r.oid))
+                FROM pg_roles r WHERE rolname IN ('one', 'two', 'readers', 'gone') ORDER BY rolname""";
+        for (String database : List.of("awake", "asleep")) {
+            assertEquals(WRONG_PASSWORD, as("needed", "4", database));
+            assertEquals(DENIED, as("two", "1", database, "TABLE item"));
+            assertEquals(OK, as("one", "2", database, "TABLE of_two"));
+            assertEquals(tenant.query("postgres", definitions), tenant.query(database, definitions));
+            assertEquals("f", tenant.query(database, "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'needed'"));
+        }
+        assertEquals("", tenant.query("app", ROLES));
+
+        tenant.execute("awake", "GRANT readers TO one");
+        tenant.execute("postgres", "CREATE USER needed PASSWORD '5'");
+        assertEquals("7", as("one", "2", "asleep", "TABLE item"));
+        assertEquals(OK, as("needed", "5", "asleep", "DROP TABLE item"));
+        tenant.execute("asleep", "REVOKE readers FROM one");
+        assertEquals(DENIED, as("one", "2", "awake", "TABLE item"));
+        tenant.refused(DENIED, "awake", "DROP ROLE readers");
+        tenant.refused("42710", "awake", "CREATE ROLE readers");
+        tenant.execute("app", "CREATE USER of_app", "GRANT CONNECT ON DATABASE awake TO of_app");
+        tenant.refused("42710", "app", "ALTER ROLE of_app RENAME TO two");
+    }
+
+    @Test
+    void givenARoleOfOneDatabase_whenItIsSharedWithAnother_thenItOpensNoThird() throws SQLException {
+        tenant.execute("app", "CREATE USER web PASSWORD 'pw'", "CREATE DATABASE second", "CREATE DATABASE third");
+        tenant.execute("postgres", "SELECT");
+        assertEquals(NOT_PERMITTED, as("web", "pw", "second"));
+        tenant.refused("0LP01", "app", "GRANT SELECT ON DATABASE second TO web");
+        assertEquals(NOT_PERMITTED, as("web", "pw", "second"));
+
+        assertEquals(
+                "role \"web\" is now shared with database \"second\"",
+                notices("app", "GRANT CONNECT ON DATABASE second TO web"));
+
+        assertEquals(
+                "app,second",
+                as(
+                        "web",
+                        "pw",
+                        "second",
+                        "SELECT string_agg(datname, ',' ORDER BY datname) FROM pg_database WHERE datname <> 'postgres'"));
+        assertEquals(
+                List.of(NOT_PERMITTED, NOT_PERMITTED, NO_DATABASE),
+                Stream.of("third", "postgres", "fourth")
+                        .map(database -> as("web", "pw", database))
+                        .toList());
+        for (String sql : List.of(
+                "DROP DATABASE second",
+                
+                "ALTER DATABASE third SET work_mem = 100",
+                "CREATE DATABASE own")) {
+            assertEquals(DENIED, as("web", "pw", "app", sql), sql);
+        }
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'");
+        assertEquals(OK, as("web", "new", "app"));
+
+        assertTrue(notices("second", "CREATE USER web PASSWORD 'own' IN ROLE pg_monitor")
+                .contains("its own role from now on"));
+        tenant.execute("app", "ALTER ROLE web PASSWORD 'newer'");
+        assertEquals("t", as("web", "own", "second", "SELECT pg_has_role('pg_monitor', 'USAGE')"));
+        assertEquals(WRONG_PASSWORD, as("web", "newer", "second"));
+        assertEquals("f", as("web", "newer", "app", "SELECT pg_has_role('pg_monitor', 'USAGE')"));
+    }
+
+    @Test
+    void givenARoleWithCreatedb_whenItManagesDatabases_thenOnlyItsOwnAndWithinTheLimits() throws SQLException {
+        tenant.put("app", "{\"max_storage_bytes\":\"1GB\"}");
+        tenant.put("unlimited", "{}");
+        tenant.execute("app", "CREATE USER web CREATEDB PASSWORD 'pw'", "CREATE DATABASE foreign_one");
+
+        assertEquals(
+                OK,
+                as(
+                        "web",
+                        "pw",
+                        "postgres",
+                        "CREATE DATABASE seed",
+                        "CREATE DATABASE copy TEMPLATE seed",
+                        "ALTER DATABASE copy RENAME TO renamed"));
+
+        assertEquals(
+                "web",
+                as(
+                        "web",
+                        "pw",
+                        "renamed",
+                        "CREATE TABLE item ()",
+                        "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = 'seed'"));
+        assertEquals(
+                tenant.get("app").body().path("max_storage_bytes"),
+                tenant.get("seed").body().path("max_storage_bytes"));
+        for (String sql : List.of(
+                "DROP DATABASE foreign_one",
+                "ALTER DATABASE foreign_one RENAME TO mine",
+                "ALTER DATABASE foreign_one ALLOW_CONNECTIONS false",
+                "GRANT ALL ON DATABASE foreign_one TO web",
+                "CREATE DATABASE stolen TEMPLATE app",
+                "CREATE DATABASE given OWNER " + tenant.user())) {
+            assertEquals(DENIED, as("web", "pw", "postgres", sql), sql);
+        }
+        tenant.put("seed", "{\"protected\":true}");
+        assertEquals(DENIED, as("web", "pw", "app", "DROP DATABASE seed"));
+        tenant.put("seed", "{\"protected\":false}");
+        assertTrue(tenant.refused("2BP01", "app", "DROP ROLE web").contains("owner of database renamed"));
+        tenant.execute("app", "CREATE DATABASE of_tenant TEMPLATE renamed");
+        assertEquals(
+                tenant.user(),
+                tenant.query(
+                        "of_tenant",
+                        "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = current_database()"));
+        tenant.execute(
+                "renamed", "DROP TABLE item", "CREATE TABLE of_tenant ()", "ALTER DATABASE renamed SET app.mode = 'x'");
+        assertTrue(dev.api()
+                .get("/v2/audit?tenant=" + tenant.name())
+                .body()
+                .toString()
+                .contains("SQL in postgres as web"));
+
+        tenant.execute("app", "GRANT pg_read_all_data TO web");
+        assertEquals(NOT_PERMITTED, as("web", "pw", "postgres"));
+    }
+
+    @Test
+    void givenADroppedDatabase_whenItsNameIsUsedAgain_thenItHasTheRolesUnlessAnotherRoleCreatesIt()
+            throws SQLException {
+        tenant.execute("postgres", "CREATE USER ops CREATEDB PASSWORD 'pw'", "CREATE DATABASE shop");
+        tenant.execute(
+                "shop",
+                "CREATE ROLE writers",
+                "CREATE USER web PASSWORD 'pw' IN ROLE writers",
+                "GRANT writers TO ops",
+                "ALTER DATABASE shop OWNER TO web");
+
+        for (int round = 0; round < 2; round++) {
+            tenant.execute("app", "DROP DATABASE shop WITH (FORCE)");
+            assertEquals(NO_DATABASE, as("web", "pw", "shop"));
+            tenant.execute("app", "CREATE DATABASE shop OWNER web");
+            assertEquals(
+                    "t",
+                    as(
+                            "web",
+                            "pw",
+                            "shop",
+                            "CREATE TABLE item ()",
+                            "SELECT pg_has_role('writers', 'USAGE') AND pg_has_role('ops', 'writers', 'USAGE')"));
+        }
+
+        tenant.execute("app", "DROP DATABASE shop WITH (FORCE)");
+        assertEquals(OK, as("ops", "pw", "postgres", "CREATE DATABASE shop"));
+        assertEquals("ops", tenant.query("shop", ROLES));
+        tenant.refused("42704", "app", "CREATE DATABASE other OWNER nobody");
+    }
+
+    @Test
+    void givenADatabaseOfTheApi_whenTheSettingChanges_thenCollisionsAreRefusedAndItsOwnRolesStay() throws SQLException {
+        tenant.execute(
+                "app", "CREATE USER web PASSWORD 'own'", "CREATE USER reader PASSWORD 'own'", "CREATE USER silent");
+        tenant.execute("postgres", "CREATE USER web PASSWORD 'shared'");
+        assertEquals(WRONG_PASSWORD, as("web", "shared", "app"));
+
+        ApiClient.Answer refused = set("app", true);
+        assertEquals(409, refused.status());
+        assertTrue(refused.toString().contains("web"), refused::toString);
+        tenant.execute("app", "DROP ROLE web");
+        assertEquals(200, set("app", true).status());
+        assertEquals(OK, as("web", "shared", "app"));
+
+        sleep("app");
+        tenant.execute("postgres", "CREATE USER reader PASSWORD 'shared'", "CREATE USER silent PASSWORD 'shared'");
+        assertEquals(NOT_PERMITTED, as("silent", "shared", "app"));
+        assertEquals(WRONG_PASSWORD, as("reader", "shared", "app"));
+        assertEquals(OK, as("reader", "own", "app"));
+
+        assertEquals(200, set("app", false).status());
+        assertEquals(NOT_PERMITTED, as("web", "shared", "app"));
+        assertEquals("reader,silent", tenant.query("app", ROLES));
+    }
+
+    @Test
+    void givenBranchesAndAnotherTenant_whenTheyChangeRoles_thenNothingReachesASharedDatabase() throws SQLException {
+        tenant.execute("postgres", "CREATE USER web PASSWORD 'old'", "CREATE DATABASE shop OWNER web");
+        sleep("shop");
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'pw'");
+        tenant.put("plain", "{\"from\":{\"database\":\"shop\"}}");
+        tenant.put("kept", "{\"from\":{\"database\":\"shop\",\"keep_passwords\":true}}");
+        tenant.put(
+                "masked",
+                "{\"from\":{\"database\":\"shop\",\"prepare\":\"ALTER ROLE web CREATEROLE PASSWORD 'script'\"}}");
+        assertEquals(WRONG_PASSWORD, as("web", "pw", "plain"));
+        assertEquals(WRONG_PASSWORD, as("web", "old", "kept"));
+        assertEquals(OK, as("web", "pw", "kept"));
+
+        for (String branch : List.of("plain", "kept", "masked")) {
+            tenant.execute(
+                    branch,
+                    "ALTER ROLE web CREATEDB PASSWORD 'branch'",
+                    "CREATE USER intruder CREATEDB PASSWORD 'branch'");
+            assertEquals(DENIED, as("web", "branch", branch, "CREATE DATABASE upwards"));
+            tenant.refused(DENIED, branch, "GRANT ALL ON DATABASE shop TO intruder");
+            assertEquals(400, set(branch, true).status());
+        }
+        assertEquals(WRONG_PASSWORD, as("intruder", "branch", "postgres"));
+        tenant.execute("app", "CREATE DATABASE copy TEMPLATE plain");
+        assertEquals(DENIED, as("intruder", "branch", "copy", "CREATE DATABASE upwards"));
+        assertEquals(NOT_PERMITTED, as("intruder", "branch", "postgres"));
+        try (OwnTenant other = OwnTenant.create(dev)) {
+            other.execute("postgres", "CREATE USER web CREATEDB PASSWORD 'other'", "CREATE DATABASE shop");
+            assertEquals(WRONG_PASSWORD, as("web", "other", "shop"));
+        }
+
+        assertEquals("web", tenant.query("shop", ROLES));
+        assertEquals(
+                "f",
+                as("web", "pw", "shop", "SELECT rolcreatedb OR rolcreaterole FROM pg_roles WHERE rolname = 'web'"));
+    }
+
+    @Test
+    void givenARestore_whenASharedRoleHasChangedSince_thenItsOldPasswordDoesNotComeBack() throws SQLException {
+        tenant.execute("app", "CREATE USER late PASSWORD 'old'");
+        tenant.execute("postgres", "CREATE USER web PASSWORD 'old'", "CREATE USER gone PASSWORD 'old'");
+        for (String database : List.of("app", "postgres")) {
+            assertEquals(
+                    201,
+                    dev.api()
+                            .post(tenant.path(database + "/restore-points"), "{\"name\":\"before\"}")
+                            .status());
+        }
+        tenant.execute("app", "CREATE DATABASE shop OWNER late", "ALTER ROLE late PASSWORD 'new'");
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'", "DROP ROLE gone");
+
+        restore("app", "before");
+        restore("postgres", "before");
+
+        assertEquals(WRONG_PASSWORD, as("late", "old", "app"));
+        assertEquals(OK, as("late", "new", "app"));
+        assertEquals(WRONG_PASSWORD, as("gone", "old", "postgres"));
+        assertEquals(OK, as("web", "new", "postgres"));
+        assertEquals("late,web", tenant.query("postgres", ROLES));
+        assertEquals(OK, as("web", "new", "shop"));
+    }
+
+    @Test
+    void givenTwoTenantsWithOneGuide_whenTheFirstCreatesItsRoleAgain_thenItKeepsThePlainName() throws SQLException {
+        String name = "forge_" + tenant.name();
+        try (OwnTenant other = OwnTenant.create(dev)) {
+            tenant.execute("postgres", "CREATE USER " + name + " PASSWORD 'first'", "CREATE DATABASE forge");
+            assertEquals(OK, plain(name, "first", "forge"));
+            other.execute("postgres", "CREATE USER " + name + " PASSWORD 'second'", "CREATE DATABASE forge");
+
+            tenant.execute("postgres", "DROP ROLE " + name, "CREATE USER " + name + " PASSWORD 'again'");
+
+            assertEquals(OK, plain(name, "again", "forge"));
+            SQLException refused = assertThrows(
+                    SQLException.class, () -> DriverManager.getConnection(dev.jdbcUrl("forge"), name, "second"));
+            assertTrue(refused.toString().contains("Append a dot and your tenant's user"), refused::toString);
+            assertEquals(OK, plain(name + "." + other.user(), "second", "forge"));
+        }
+    }
+}

@@ -1,7 +1,7 @@
 # Prometheus alert rules for SPG99. The name of a scrape job must begin with "spg99", as in prometheus.yml.
 # Each runbook_url is relative to the manual. Put the address at which you publish the manual before it.
 groups:
-  # Health waits before it reports a problem, so these alerts have no "for". Every control node reports each problem.
+  # Health waits before it reports a problem, so most of these alerts have no "for". Every control node reports each problem.
   - name: spg99-health
     rules:
       - alert: Spg99NodeDown
@@ -92,6 +92,40 @@ groups:
           summary: The cluster would not survive the loss of its largest compute node
           description: The databases that are in use would not fit on the other compute nodes.
           runbook_url: operations/alerts.md#spg99noroomforfailover
+      - alert: Spg99CatalogDown
+        expr: max by (job) (spg99_health_problems{kind="catalog"}) > 0
+        # The catalog is also away while the system database moves.
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: The catalog does not answer
+          description: Wakes and API requests wait or fail. Awake databases keep serving.
+          runbook_url: operations/alerts.md#spg99catalogdown
+      - alert: Spg99ShardCoordinatorStuck
+        expr: max by (job) (spg99_health_problems{kind="shard_coordinator"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The shard coordinator does not answer
+          description: Some databases get no node, and none can move.
+          runbook_url: operations/alerts.md#spg99shardcoordinatorstuck
+      - alert: Spg99DatabaseNotAnswering
+        expr: max by (job) (spg99_health_problems{kind="database"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The actor of a database does not answer
+          description: Requests and wakes for this database fail.
+          runbook_url: operations/alerts.md#spg99databasenotanswering
+      - alert: Spg99OperationStalled
+        expr: max by (job) (spg99_health_problems{kind="operation"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A long operation makes no progress
+          description: A branch, restore, move or drain has shown the same progress for too long.
+          runbook_url: operations/alerts.md#spg99operationstalled
 
   - name: spg99-nodes
     rules:

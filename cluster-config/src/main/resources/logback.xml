@@ -23,6 +23,8 @@
   <logger name="org.apache.pekko" level="WARN"/>
   <!-- It warns of each shard that does not answer a query, and no shard does while it moves. -->
   <logger name="org.apache.pekko.cluster.sharding.ShardRegion" level="ERROR"/>
+  <!-- It warns of each late heartbeat of each member, which are thousands when the cluster is short of CPU. -->
+  <logger name="org.apache.pekko.remote.PhiAccrualFailureDetector" level="ERROR"/>
   <logger name="com.zaxxer.hikari" level="WARN"/>
   <!-- They warn of each pooled connection whenever the system database moves. -->
   <logger name="com.zaxxer.hikari.pool.PoolBase" level="ERROR"/>

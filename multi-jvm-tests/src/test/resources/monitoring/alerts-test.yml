@@ -161,6 +161,54 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="catalog"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 11m}
+      - expr: *firing
+        eval_time: 12m
+        exp_samples: [{labels: '{alertname="Spg99CatalogDown", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="shard_coordinator"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99ShardCoordinatorStuck", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="database"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99DatabaseNotAnswering", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
+      - series: 'spg99_health_problems{job="spg99", instance="db1", kind="operation"}'
+        values: _x10 1+0x39 stale
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="Spg99OperationStalled", job="spg99"}', value: 1}]
+      - {expr: *firing, eval_time: 50m}
+
+  - interval: 1m
+    input_series:
       - series: 'up{job="spg99", instance="db1"}'
         values: 1+0x9 stale _x39 1+0x20
       - series: 'up{job="other", instance="web"}'

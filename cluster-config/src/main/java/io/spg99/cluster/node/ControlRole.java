@@ -105,7 +105,7 @@ final class ControlRole {
             AdminAccess.requireCatalog(settings.data());
         }
         ensureKey(settings.secrets().apiKey());
-        health.watch(catalog);
+        health.watch(catalog, databases);
         ApiServices services = new ApiServices(
                 catalog,
                 databases,

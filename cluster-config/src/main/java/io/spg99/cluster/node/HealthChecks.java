@@ -7,6 +7,7 @@ import io.spg99.cluster.health.Certificates;
 import io.spg99.cluster.health.ClusterHealth;
 import io.spg99.cluster.health.ClusterView;
 import io.spg99.cluster.health.Disks;
+import io.spg99.cluster.health.Fault;
 import io.spg99.cluster.health.HealthCollector;
 import io.spg99.cluster.health.HealthReporter;
 import io.spg99.cluster.health.HealthSettings;
@@ -128,6 +129,14 @@ final class HealthChecks {
 
     void onScrubbed(Scrubber.Status status) {
         cluster.ifPresent(health -> health.damage().publish(status));
+    }
+
+    void onStalls(List<Fault> stalls) {
+        cluster.ifPresent(health -> health.onStalls(stalls));
+    }
+
+    void onCatalogPinged(boolean answered) {
+        cluster.ifPresent(health -> health.onCatalogPinged(answered));
     }
 
     void onStalledImports(List<String> databaseIds) {

@@ -2,7 +2,9 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.pacing.GossipPacer;
+import io.spg99.cluster.pacing.JoinPacer;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.database.ShardedDatabases;
@@ -66,6 +68,7 @@ final class Membership {
                 guardian, systemName(settings), ActorSystemSetup.create(setups.toArray(Setup[]::new)));
         RemotingShutdown.limit(system);
         GossipPacer.start(system);
+        MemberStandings.follow(system);
         Cluster cluster = Cluster.get(system);
         // Whoever is the first of them would begin a cluster when it reaches no other: see ClusterBootstrap.
         List<Address> seeds = settings.seeds().stream()
@@ -77,6 +80,7 @@ final class Membership {
                     .tell(new JoinSeedNodes(List.of(cluster.selfMember().address())));
         } else if (!seeds.isEmpty()) {
             cluster.manager().tell(new JoinSeedNodes(seeds));
+            JoinPacer.start(system);
         }
         return system;
     }

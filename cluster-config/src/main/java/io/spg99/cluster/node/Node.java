@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.cluster.pki.IssuedIdentities;
@@ -144,6 +145,7 @@ public final class Node {
         try {
             node.startRoles(binaries, earlier, waiting);
             node.health.onStarted();
+            MemberStandings.announceStarted(system);
             return node;
         } catch (IOException | SQLException | RuntimeException e) {
             node.stopAllButGateway(Deadline.in(FAILED_START_STOP_LIMIT));

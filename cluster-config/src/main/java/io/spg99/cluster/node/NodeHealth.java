@@ -2,7 +2,9 @@ package io.spg99.cluster.node;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.health.StallWatch;
 import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.group.GroupWatch;
 import io.spg99.lifecycle.http.ClusterFigures;
 import io.spg99.lifecycle.http.ClusterNodes;
@@ -13,6 +15,7 @@ import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -36,6 +39,9 @@ final class NodeHealth implements Health {
      * a load balancer would refuse connections instead of passing on their 503.
      */
     private static final Duration CATALOG_GRACE = Duration.ofMinutes(5);
+
+    /** An operation that stands still soon is among the oldest. */
+    private static final int WATCHED_OPERATIONS = 20;
 
     private final NodeContext node;
     private final StorageDiscovery discovery;
@@ -73,9 +79,18 @@ final class NodeHealth implements Health {
         checks.start(nodes);
     }
 
-    /** Pings the catalog and reads which builds are in use: now, and then periodically until the node stops. */
-    void watch(Catalog catalog) {
+    /** Pings the catalog, reads which builds are in use, and looks for stalls, until the node stops. */
+    void watch(Catalog catalog, ShardedDatabases databases) {
         ping(catalog);
+        StallWatch.Ports ports = new StallWatch.Ports(
+                () -> catalogAnswers,
+                databases::coordinatorAnswers,
+                databases::unanswered,
+                databases::describe,
+                () -> catalog.operations().runningWithoutReports(WATCHED_OPERATIONS),
+                checks::onStalls,
+                InstantSource.system());
+        node.spawn(StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")), "stall-watch");
         ActorSystem<?> system = node.system();
         system.scheduler()
                 .scheduleWithFixedDelay(
@@ -116,6 +131,7 @@ final class NodeHealth implements Health {
                 catalogTrusted = Deadline.in(CATALOG_GRACE);
             }
             catalogAnswers = failure == null;
+            checks.onCatalogPinged(failure == null);
         });
     }
 

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
@@ -29,6 +30,8 @@ final class RefusalProbe {
     /** A node normally joins well within this time. */
     private static final Duration INTERVAL = Duration.ofSeconds(5);
 
+    private static final int LONGEST_PAUSE_TICKS = 32;
+
     private static final int REPLY_LIMIT_MILLIS = 3000;
 
     private static final String HOW_TO_JOIN = "To add it again, stop it, create a token on a control node with"
@@ -44,8 +47,11 @@ final class RefusalProbe {
         TlsIdentity identity = member.tls().orElseThrow();
         Cluster cluster = Cluster.get(node.system());
         AtomicBoolean explained = new AtomicBoolean();
+        AtomicLong ticks = new AtomicLong();
         Runnable probe = () -> {
-            if (!explained.get() && !cluster.state().getMembers().iterator().hasNext()) {
+            if (isDue(ticks.incrementAndGet())
+                    && !explained.get()
+                    && !cluster.state().getMembers().iterator().hasNext()) {
                 seeds.stream()
                         .flatMap(seed -> refusal(seed, identity).stream())
                         .findFirst()
@@ -58,6 +64,11 @@ final class RefusalProbe {
         };
         Cancellable probes = node.repeat(INTERVAL, probe);
         cluster.registerOnMemberUp((Runnable) probes::cancel);
+    }
+
+    /** The pauses double, because the handshakes of many waiting nodes would keep a slow seed from admitting them. */
+    private static boolean isDue(long tick) {
+        return Long.bitCount(tick) == 1 || tick % LONGEST_PAUSE_TICKS == 0;
     }
 
     /** Returns a message if the seed refuses this node's certificate. Blocks. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.node.Presence.Facts;
 import io.spg99.cluster.node.Presence.Stage;
 import java.util.List;
@@ -26,7 +27,7 @@ record SeenMember(String name, boolean named, long uid, Facts facts, Stage stage
     private static final String DRAINABLE = "drainable";
 
     static List<String> rolesOfNode(String name) {
-        return List.of(NAME + name, DRAINABLE, StopTurn.ROLE);
+        return List.of(NAME + name, DRAINABLE, StopTurn.ROLE, MemberStandings.ROLE);
     }
 
     static String roleOfGatewayPort(String port) {

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.cluster.input.Ports;
 import io.spg99.testing.rules.Slow;
@@ -65,7 +66,9 @@ class ClusterBootstrapTest {
     }
 
     private MemberSettings settings(int node, List<String> seeds) {
-        return new MemberSettings(Set.of(Role.CONTROL), HOST, ports.get(node), seeds, ConfigFactory.empty());
+        // Pekko does not repeat a request to join by itself, so a node that joins late also shows that JoinPacer works.
+        Config paced = ConfigFactory.parseString("pekko.cluster.seed-node-timeout = 1h");
+        return new MemberSettings(Set.of(Role.CONTROL), HOST, ports.get(node), seeds, paced);
     }
 
     private ActorSystem<?> start(int node) throws IOException {

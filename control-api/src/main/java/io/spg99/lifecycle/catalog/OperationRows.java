@@ -159,6 +159,16 @@ public final class OperationRows {
         return sql.query(select, row -> row(row).operation());
     }
 
+    /**
+     * Returns the oldest running operations whose only sign of life is their progress. The others send reports, or
+     * are drains of nodes, whose obstacles health reports.
+     */
+    public CompletionStage<List<LongOperation>> runningWithoutReports(int limit) {
+        String select = "SELECT * FROM catalog.operation WHERE state = 'running' AND kind NOT IN"
+                + " ('import', 'table_restore', 'verify', 'repair', 'node_drain') ORDER BY started_at LIMIT ?";
+        return sql.query(select, row -> row(row).operation(), limit);
+    }
+
     /** Stores the progress or the outcome of an operation, unless it has an outcome already. */
     public CompletionStage<Done> advance(LongOperation operation) {
         return sql.update(

@@ -59,7 +59,11 @@ public interface Health {
         BACKUP_COPY,
         CLUSTER_FULL,
         CLUSTER_NEARLY_FULL,
-        NO_ROOM_FOR_FAILOVER;
+        NO_ROOM_FOR_FAILOVER,
+        CATALOG,
+        SHARD_COORDINATOR,
+        DATABASE,
+        OPERATION;
 
         @JsonValue
         public String word() {

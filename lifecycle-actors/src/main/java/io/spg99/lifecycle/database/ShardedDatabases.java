@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -33,6 +35,7 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.japi.function.Function;
+import org.apache.pekko.pattern.Patterns;
 
 /** Reaches Database actors through cluster sharding: for the API as {@link Databases}, for Gateways as leases. */
 public final class ShardedDatabases implements Databases, Histories, DatabaseLeases, Evacuation.Shards {
@@ -45,6 +48,10 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
+    /** More would tell an operator nothing new. */
+    private static final int MOST_UNANSWERED = 20;
+
+    private final ActorSystem<?> system;
     private final Cluster cluster;
     private final ClusterSharding sharding;
     private final Scheduler scheduler;
@@ -54,8 +61,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     private final Duration createTimeout;
     private final Duration askTimeout;
 
+    /** The databases whose latest request from this node has timed out. */
+    private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+
     private ShardedDatabases(ActorSystem<?> system) {
         this.cluster = Cluster.get(system);
+        this.system = system;
         this.sharding = ClusterSharding.get(system);
         this.scheduler = system.scheduler();
         this.host = cluster.selfMember().address().getHost();
@@ -241,6 +252,30 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private CompletionStage<DatabaseReply> ask(
             String databaseId, Function<ActorRef<DatabaseReply>, Database.Command> command, Duration timeout) {
-        return sharding.entityRefFor(Database.KEY, databaseId).ask(command, timeout);
+        return sharding.entityRefFor(Database.KEY, databaseId)
+                .ask(command, timeout)
+                .whenComplete((reply, failure) -> {
+                    if (failure == null) {
+                        unanswered.remove(databaseId);
+                    } else if (unanswered.size() < MOST_UNANSWERED) {
+                        unanswered.add(databaseId);
+                    }
+                });
+    }
+
+    /** Returns the IDs of some databases whose actors have not answered this node's latest request. */
+    public Set<String> unanswered() {
+        return Set.copyOf(unanswered);
+    }
+
+    /** Completes with whether the shard coordinator answers. It does not while it waits to store its state. */
+    public CompletionStage<Boolean> coordinatorAnswers() {
+        org.apache.pekko.actor.ActorRef region = org.apache.pekko.cluster.sharding.ClusterSharding.get(
+                        system.classicSystem())
+                .shardRegion(Database.KEY.name());
+        // A region that knows no coordinator answers itself, with an empty list.
+        return Patterns.ask(region, ShardRegion.getCurrentRegionsInstance(), askTimeout)
+                .handle((reply, failure) -> reply instanceof ShardRegion.CurrentRegions known
+                        && !known.getRegions().isEmpty());
     }
 }

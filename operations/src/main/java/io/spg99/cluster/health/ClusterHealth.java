@@ -26,12 +26,21 @@ public final class ClusterHealth {
     /** A start that takes longer is waiting for something, and the problems then say for what. */
     static final Duration START_LIMIT = Duration.ofMinutes(1);
 
+    private static final Fault NO_CATALOG = new Fault(
+            Health.Kind.CATALOG,
+            null,
+            "",
+            "the catalog does not answer, so wakes and API requests wait or fail",
+            "unless it is only moving, check that a compute node and two Safekeepers run, or the external catalog");
+
     private final LabelledGauges problemGauges;
     private final LabelledGauges nodeGauges;
     private final KnownDamage damage;
     private final BackupCopyAge backupCopy;
 
     private volatile List<Fault> imports = List.of();
+    private volatile List<Fault> stalls = List.of();
+    private volatile boolean catalogIsAway;
     private volatile Set<String> usedBuilds = Set.of();
     private volatile Instant startingUntil = Instant.MIN;
     private volatile List<Problem> problems = List.of();
@@ -75,6 +84,14 @@ public final class ClusterHealth {
                 .toList();
     }
 
+    public void onStalls(List<Fault> found) {
+        stalls = List.copyOf(found);
+    }
+
+    public void onCatalogPinged(boolean answered) {
+        catalogIsAway = !answered;
+    }
+
     /** @param builds the PostgreSQL builds that the databases run on */
     public void onUsedBuilds(Set<String> builds) {
         usedBuilds = Set.copyOf(builds);
@@ -95,6 +112,10 @@ public final class ClusterHealth {
 
     boolean isStarting(Instant now) {
         return now.isBefore(startingUntil);
+    }
+
+    List<Fault> stallFaults() {
+        return catalogIsAway ? List.of(NO_CATALOG) : stalls;
     }
 
     List<Fault> importFaults() {

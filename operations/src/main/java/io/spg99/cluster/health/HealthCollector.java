@@ -106,6 +106,7 @@ public final class HealthCollector {
         faults.addAll(diagnosis.missingBuilds(ports.result().usedBuilds()));
         faults.addAll(ports.result().damage().faults());
         faults.addAll(ports.result().importFaults());
+        faults.addAll(ports.result().stallFaults());
         ports.result().backupCopy().judge(diagnosis.backupCopy(), now).ifPresent(faults::add);
         ClusterFigures figures = diagnosis.figures();
         faults.addAll(ZoneFaults.find(view.nodes(), figures.safekeepers()));

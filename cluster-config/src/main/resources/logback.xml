@@ -5,9 +5,9 @@
   <variable name="LINE" value="%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level [%logger{20}] %replace(%databaseName%replace(%mdc{database}){'(.+)','database=$1 '}%msg){'[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+',' '}%n%replace(%ex{12}){'(?:[\p{Cc}\p{Cf}\p{Zl}\p{Zp}&amp;&amp;[^\n\t]]|\n(?!\tat |\t\.\.\. |\t?Caused by: |\t?Suppressed: |\t?Wrapped by: |\z))+',' '}"/>
   <!-- The command line sets spg99.log.dir and spg99.log.console before the first logger is made. -->
   <appender name="FILE" class="ch.qos.logback.core.rolling.RollingFileAppender">
-    <file>${spg99.log.dir:-${java.io.tmpdir}}/spg99.log</file>
+    <file>${spg99.log.dir:-${java.io.tmpdir}/spg99-log-${user.name}}/spg99.log</file>
     <rollingPolicy class="ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy">
-      <fileNamePattern>${spg99.log.dir:-${java.io.tmpdir}}/spg99.%d{yyyy-MM-dd}.%i.log.gz</fileNamePattern>
+      <fileNamePattern>${spg99.log.dir:-${java.io.tmpdir}/spg99-log-${user.name}}/spg99.%d{yyyy-MM-dd}.%i.log.gz</fileNamePattern>
       <maxFileSize>8MB</maxFileSize>
       <maxHistory>14</maxHistory>
       <totalSizeCap>512MB</totalSizeCap>

@@ -410,8 +410,13 @@ final class Api {
                         server.url(),
                         server.origin(),
                         why,
-                        e instanceof ConnectException && server.origin().endsWith("dev.json")
-                                ? "; './spg99 dev' starts it"
-                                : ""));
+                        e instanceof ConnectException && server.origin().endsWith("dev.json") ? whatStartsIt() : ""));
+    }
+
+    /** Only the API of a cluster's node has TLS. */
+    private String whatStartsIt() {
+        return server.url().toString().startsWith("https:")
+                ? "; this machine's node is still starting, or does not run"
+                : "; './spg99 dev' starts it";
     }
 }

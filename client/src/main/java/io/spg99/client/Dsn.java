@@ -3,7 +3,9 @@ package io.spg99.client;
 import io.spg99.client.transfer.Endpoint;
 import java.net.InetAddress;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -139,7 +141,7 @@ record Dsn(
                                 gateways.map(GatewayList::authority).orElse(host + ":" + port),
                                 database,
                                 user,
-                                password,
+                                URLEncoder.encode(password, StandardCharsets.UTF_8),
                                 gateways.isPresent() ? "&" + GatewayList.JDBC : "");
             case "node" -> node();
             case "python" -> """
@@ -198,7 +200,8 @@ record Dsn(
     private String secret(DatabaseName name) {
         String values = Stream.concat(Stream.of("DATABASE_URL=" + uri), variables())
                 .map(pair -> pair.split("=", 2))
-                .map(pair -> "  %s: \"%s\"%n".formatted(pair[0], pair[1]))
+                .map(pair -> "  %s: \"%s\"%n"
+                        .formatted(pair[0], pair[1].replace("\\", "\\\\").replace("\"", "\\\"")))
                 .collect(Collectors.joining());
         return """
                 apiVersion: v1
@@ -222,7 +225,9 @@ record Dsn(
     }
 
     private Stream<String> environment() {
-        return variables().map(pair -> pair.contains("$") ? pair.replaceFirst("=(.*)", "='$1'") : pair);
+        return variables()
+                .map(pair -> pair.split("=", 2))
+                .map(pair -> pair[0] + "=" + (pair[1].matches("[\\w.,:\\[\\]-]*") ? pair[1] : quoted(pair[1])));
     }
 
     /**

@@ -45,7 +45,7 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
                 .or(() -> named.map(name -> Profiles.of(caller).get(name)))
                 .or(() -> dev(caller.directory()))
                 .or(() -> node(caller))
-                .orElseGet(() -> Profiles.of(caller).only());
+                .orElseGet(() -> onlyProfile(caller));
         return caller.variable(TOKEN).map(server::withKey).orElse(server);
     }
 
@@ -101,8 +101,25 @@ record Server(String url, String key, Optional<Path> ca, Optional<Path> apiCa, S
      * Reads the file of this machine's control node. Its owner is not checked, because only root can place it there.
      */
     private static Optional<Server> node(Caller caller) {
-        Path file = Path.of(caller.variable("SPG99_NODE_DATA").orElse(NODE_DATA), "dev.json");
-        return Optional.of(file).filter(Files::isReadable).map(Server::read);
+        return Optional.of(nodeData(caller).resolve("dev.json"))
+                .filter(Files::isReadable)
+                .map(Server::read);
+    }
+
+    private static Path nodeData(Caller caller) {
+        return Path.of(caller.variable("SPG99_NODE_DATA").orElse(NODE_DATA));
+    }
+
+    /** On the machine of a node, the advice to start {@code dev} would be wrong. */
+    private static Server onlyProfile(Caller caller) {
+        Profiles profiles = Profiles.of(caller);
+        if (profiles.names().isEmpty() && Files.exists(nodeData(caller).resolve("spg99.json"))) {
+            throw Failure.wrongCall(
+                    ("the node in %s is still starting, lacks the role control, or belongs to another user:"
+                                    + " wait, use sudo, or save a server with 'spg99 login URL'")
+                            .formatted(nodeData(caller)));
+        }
+        return profiles.only();
     }
 
     /** In a shared directory such as /tmp, another user could plant a file that sends our passwords to their server. */

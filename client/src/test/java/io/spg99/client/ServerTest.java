@@ -163,6 +163,14 @@ class ServerTest {
     }
 
     @Test
+    void aNodeThatDoesNotAnswerIsNotTakenForDev() throws IOException {
+        platform.close();
+        writeDevFile(platform.url().replace("http:", "https:"), FakePlatform.KEY);
+        String error = runIn(home.resolve("project"), "tenant", "list").err();
+        assertTrue(error.contains("node is still starting, or does not run"), error);
+    }
+
+    @Test
     void aPlatformThatHasStoppedIsNamedWithWhatStartsIt() throws IOException {
         platform.close();
         writeDevFile(platform.url(), FakePlatform.KEY);

@@ -5,17 +5,18 @@
 /** The CA's certificate, as it is downloaded. */
 export const CA_FILE = 'spg99-ca.crt';
 
+const escaped = (/** @type {string} */ text) => encodeURIComponent(text).replaceAll("'", '%27');
+
 /** @param {Access} access */
 export function libpq({ user, password, host, port, database, verified }) {
   const tls = verified ? `sslmode=verify-full&sslrootcert=${CA_FILE}` : 'sslmode=require';
-  const escaped = (/** @type {string} */ text) => encodeURIComponent(text).replaceAll("'", '%27');
   return `postgres://${escaped(user)}:${escaped(password)}@${host}:${port}/${database}?${tls}`;
 }
 
 /** @param {Access} access */
 function jdbc({ user, password, host, port, database, verified }) {
   const tls = verified ? `sslmode=verify-full&sslrootcert=${CA_FILE}` : 'sslmode=require';
-  return `jdbc:postgresql://${host}:${port}/${database}?user=${user}&password=${password}&${tls}`;
+  return `jdbc:postgresql://${host}:${port}/${database}?user=${user}&password=${escaped(password)}&${tls}`;
 }
 
 /**
@@ -28,7 +29,7 @@ function node({ user, password, host, port, database, verified }) {
   return `const { Pool } = require('pg');
 
 const pool = new Pool({
-  connectionString: 'postgres://${user}:${password}@${host}:${port}/${database}',
+  connectionString: 'postgres://${user}:${escaped(password)}@${host}:${port}/${database}',
   ssl: ${tls},
 });`;
 }

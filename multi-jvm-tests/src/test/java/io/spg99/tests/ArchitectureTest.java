@@ -99,7 +99,8 @@ class ArchitectureTest {
             new MavenModule(
                     "cluster-config",
                     "cluster.node cluster.machine cluster.dev cluster.cli cluster.site cluster.system cluster.journal"
-                            + " cluster.downing cluster.adoption cluster.scrub cluster.builds cluster.pacing",
+                            + " cluster.downing cluster.adoption cluster.scrub cluster.builds cluster.pacing"
+                            + " cluster.kubernetes",
                     NODE),
             new MavenModule("simulation", "verify", NODE),
             new MavenModule("benchmarks", "bench tests.process", NODE),

@@ -4,10 +4,13 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.spg99.cluster.dev.DevPlatform;
+import io.spg99.cluster.dev.FirstDatabase;
 import io.spg99.cluster.node.SettingsFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +22,8 @@ import picocli.CommandLine.Spec;
 /** {@code ./spg99 dev}. */
 @Command(
         name = "dev",
-        description = "Run the whole platform in one process on local directories, on the loopback address only.",
+        description =
+                "Run the whole platform in one process on local directories. It listens on the loopback address, unless SPG99_BIND names another.",
         footer = {"spg99 dev", "spg99 dev --data trial --gateway-port 5433 --idle-timeout 30s"},
         mixinStandardHelpOptions = true,
         sortOptions = false)
@@ -86,6 +90,19 @@ final class DevCommand implements Callable<Integer> {
                     + " pgvector (default: SPG99_POSTGRES_HOME, else the bundled PostgreSQL).")
     private @Nullable Path postgresHome;
 
+    @Option(
+            names = "--postgres-env",
+            description = "Create the first database from POSTGRES_USER, POSTGRES_PASSWORD and POSTGRES_DB,"
+                    + " if any is set.")
+    private boolean postgresEnv;
+
+    @Option(
+            names = "--init",
+            paramLabel = "PROGRAM",
+            description = "At the first start, run PROGRAM before clients can connect."
+                    + " It gets the first database in PGHOST, PGUSER and the like.")
+    private @Nullable Path init;
+
     @Option(names = "--reset", description = "Delete all data in the data directory first.")
     private boolean reset;
 
@@ -98,6 +115,7 @@ final class DevCommand implements Callable<Integer> {
         DevPlatform platform = DevPlatform.start(
                 new DevPlatform.Options(
                         data, httpPort, gatewayPort, safekeepers, clusterPort(), idleTimeout, settings(), reset),
+                FirstDatabase.of(postgresEnv ? System.getenv() : Map.of(), Optional.ofNullable(init)),
                 this::say);
         AtomicBoolean stopping = new AtomicBoolean();
         while (serve(platform, stopping)) {

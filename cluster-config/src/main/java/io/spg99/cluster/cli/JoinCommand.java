@@ -2,6 +2,8 @@ package io.spg99.cluster.cli;
 
 import io.spg99.cluster.input.TextFile;
 import io.spg99.cluster.machine.Joining;
+import io.spg99.cluster.machine.NodeFile;
+import io.spg99.cluster.machine.PodJoining;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,12 +37,22 @@ final class JoinCommand implements Callable<Integer> {
     @Option(names = "--token-file", paramLabel = "FILE", description = "Read the token from a file.")
     private @Nullable Path tokenFile;
 
+    @Option(
+            names = "--pod",
+            paramLabel = "DIR",
+            description = "For the Helm chart: join with the pod's token in DIR, unless the node has joined.")
+    private @Nullable Path pod;
+
     @Spec
     private @Nullable CommandSpec spec;
 
     @Override
-    public Integer call() throws IOException {
-        Joining.run(config, token(), this::say);
+    public Integer call() throws IOException, InterruptedException {
+        if (pod != null) {
+            new PodJoining(NodeFile.read(config), pod, this::say).run();
+        } else {
+            Joining.run(config, token(), this::say);
+        }
         return 0;
     }
 

@@ -53,6 +53,8 @@ public final class DataDirectory implements AutoCloseable {
 
     private static final String MARKER = "spg99.json";
     private static final String DEMO = "demo";
+    private static final String DEMO_NAME = "demo_database";
+    private static final String INCOMPLETE = "incomplete";
     private static final String API_KEY_PREFIX = "spg99_";
     private static final int FORMAT = 1;
 
@@ -342,7 +344,21 @@ public final class DataDirectory implements AutoCloseable {
 
     /** The demo database was made: it is the user's from now on, also to delete. */
     public void demoMade() throws IOException {
-        changeMarker(marker -> marker.put(DEMO, true));
+        changeMarker(marker -> marker.put(DEMO, true).without(INCOMPLETE));
+    }
+
+    String demoName() throws IOException {
+        return JSON.readTree(root.resolve(MARKER).toFile()).path(DEMO_NAME).asText(FirstDatabase.DEFAULT_NAME);
+    }
+
+    /** @param disposable whether the directory has nothing of value until {@link #demoMade} */
+    void beginDemo(String name, boolean disposable) throws IOException {
+        changeMarker(marker -> marker.put(DEMO_NAME, name).put(INCOMPLETE, disposable));
+    }
+
+    /** Returns true if the first start has ended before any client could connect. */
+    boolean isIncomplete() throws IOException {
+        return JSON.readTree(root.resolve(MARKER).toFile()).path(INCOMPLETE).asBoolean();
     }
 
     /**

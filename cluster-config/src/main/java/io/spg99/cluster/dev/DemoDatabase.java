@@ -41,11 +41,15 @@ final class DemoDatabase {
     }
 
     /** Makes tenant and database unless they are there. */
-    static void make(String url, String key, String tenant, String database) throws IOException {
+    static void make(String url, String key, String tenant, FirstDatabase first) throws IOException {
         try (HttpClient http = HttpClient.newHttpClient()) {
             DemoDatabase demo = new DemoDatabase(http, url, key);
-            demo.post("/v2/tenants", tenant);
-            demo.post("/v2/tenants/" + tenant + "/dbs", database);
+            demo.post("/v2/tenants", tenant, "");
+            // Tools that know the postgres image drop this database and create it again.
+            demo.post(
+                    "/v2/tenants/" + tenant + "/dbs",
+                    first.name(),
+                    first.login().isPresent() ? ",\"sql_managed\":true" : "");
         }
     }
 
@@ -88,8 +92,8 @@ final class DemoDatabase {
         }
     }
 
-    private void post(String path, String name) throws IOException {
-        call("POST", path, "{\"name\":\"" + name + "\"}", CREATED, CONFLICT);
+    private void post(String path, String name, String moreFields) throws IOException {
+        call("POST", path, "{\"name\":\"" + name + "\"" + moreFields + "}", CREATED, CONFLICT);
     }
 
     private JsonNode call(String method, String path, String body, int... expected) throws IOException {

@@ -1,6 +1,8 @@
 package io.spg99.cluster.dev;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import io.spg99.cluster.files.HealthAddress;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
@@ -52,9 +54,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class DevPlatform {
 
-    private static final String HOST = "127.0.0.1";
-    private static final String TENANT = "demo";
-    private static final String DATABASE = "app";
+    static final String TENANT = "demo";
+
+    /** Only the Gateway and the API can listen on another address, because the cluster's traffic has no TLS. */
+    private static final String HOST = DevAddress.LOOPBACK;
 
     /** Leaves time before the final deadline for killing processes that have not stopped. */
     private static final Duration STOP_LIMIT = Duration.ofMillis(8400);
@@ -100,11 +103,17 @@ public final class DevPlatform {
     private final Node node;
     private final PlatformPki pki;
     private final String apiKey;
+    private final FirstDatabase first;
+    private final DevAddress address;
+    private final LastingGateway gateway;
     private @Nullable Cancellable stopHook;
 
-    private DevPlatform(Options options, DataDirectory directory, Node node, PlatformPki pki, String apiKey) {
-        this.options = options;
-        this.directory = directory;
+    private DevPlatform(Start start, Node node, PlatformPki pki, String apiKey) {
+        this.options = start.options();
+        this.directory = start.directory();
+        this.first = start.first();
+        this.address = start.address();
+        this.gateway = start.gateway();
         this.node = node;
         this.pki = pki;
         this.apiKey = apiKey;
@@ -117,6 +126,16 @@ public final class DevPlatform {
      * @throws UserError if the user must change something first
      */
     public static DevPlatform start(Options given, Consumer<String> progress) throws IOException {
+        return start(given, FirstDatabase.demo(Optional.empty()), progress);
+    }
+
+    /** The same with another first database. */
+    public static DevPlatform start(Options given, FirstDatabase first, Consumer<String> progress) throws IOException {
+        Config all = SettingsFile.withDefaults(given.settings());
+        DevAddress address = DevAddress.of(all.getString(SettingsFile.BIND));
+        if (SettingsFile.allowsPlaintext(all)) {
+            progress.accept("Clients may connect without TLS. They still need their password.");
+        }
         if (IdleTimeout.parse(given.idleTimeout()).isEmpty()) {
             throw new UserError("--idle-timeout %s: %s".formatted(given.idleTimeout(), IdleTimeout.RULE));
         }
@@ -129,23 +148,47 @@ public final class DevPlatform {
         DataDirectory.Locked directory = DataDirectory.lock(given.data());
         try {
             Options options = given.withPorts(
-                    Ports.requireFree(HOST, given.httpPort(), "--http-port"),
-                    Ports.requireFree(HOST, given.gatewayPort(), "--gateway-port"));
+                    Ports.requireFree(address.bind(), given.httpPort(), "--http-port"),
+                    Ports.requireFree(address.bind(), given.gatewayPort(), "--gateway-port"));
             Ports.requireFree(HOST, options.clusterPort(), "--cluster-port");
-            return start(options, DataDirectory.open(directory, options.reset()), progress);
+            DataDirectory opened = DataDirectory.open(directory, options.reset());
+            if (opened.isIncomplete()) {
+                progress.accept("The first start did not finish, so this one begins again with empty data.");
+                opened = DataDirectory.open(directory, true);
+            }
+            return start(options, first, address, opened, progress);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;
         }
     }
 
-    private static DevPlatform start(Options options, DataDirectory directory, Consumer<String> progress)
+    private static DevPlatform start(
+            Options options,
+            FirstDatabase first,
+            DevAddress address,
+            DataDirectory directory,
+            Consumer<String> progress)
             throws IOException {
         // Before the first logger is made.
         System.setProperty("spg99.log.dir", directory.logs().toString());
         try {
             OsUser user = OsUser.forPostgres();
-            return new Start(options, directory, directory.placeForPostgres(user::canReach), user, progress).run();
+            LastingGateway gateway = new LastingGateway();
+            if (!directory.hasDemo() && first.needsHiding()) {
+                directory.beginDemo(first.name(), !FirstKeys.isUsed(directory));
+                gateway.hide();
+            }
+            return new Start(
+                            options,
+                            first,
+                            address,
+                            gateway,
+                            directory,
+                            directory.placeForPostgres(user::canReach),
+                            user,
+                            progress)
+                    .run();
         } catch (CompletionException e) {
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
             if (cause instanceof UserError mistake) {
@@ -157,7 +200,14 @@ public final class DevPlatform {
 
     /** The steps of a start. Independent steps run in parallel, because most of them wait. */
     private record Start(
-            Options options, DataDirectory directory, Path postgres, OsUser user, Consumer<String> progress) {
+            Options options,
+            FirstDatabase first,
+            DevAddress address,
+            LastingGateway gateway,
+            DataDirectory directory,
+            Path postgres,
+            OsUser user,
+            Consumer<String> progress) {
 
         DevPlatform run() throws IOException {
             Logger log = LoggerFactory.getLogger(DevPlatform.class);
@@ -179,14 +229,16 @@ public final class DevPlatform {
                         postgres,
                         SafekeeperId.ALL.stream().map(SafekeeperId::value).toList(),
                         new NodeSettings.Doors(
-                                options.httpPort(), options.gatewayPort(), HOST + ":" + options.gatewayPort(), 0),
+                                options.httpPort(),
+                                options.gatewayPort(),
+                                address.host() + ":" + options.gatewayPort(),
+                                0),
                         options.idleTimeout(),
                         new NodeSettings.Secrets(masterKey.key(), apiKey, masterKey.platform()));
-                Node node = Node.start(
-                        settings, pki, binaries, user, Optional.of(earlier()), new LastingGateway(), this::sayWaiting);
+                Node node =
+                        Node.start(settings, pki, binaries, user, Optional.of(earlier()), gateway, this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
-                return new DevPlatform(
-                        options, directory, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
+                return new DevPlatform(this, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
             }
         }
 
@@ -231,7 +283,12 @@ public final class DevPlatform {
             EnumSet<Role> others =
                     options.external() ? EnumSet.of(Role.SAFEKEEPER, Role.GENERATION) : EnumSet.of(Role.GENERATION);
             return new MemberSettings(
-                            EnumSet.complementOf(others), HOST, options.clusterPort(), List.of(), options.settings())
+                            EnumSet.complementOf(others),
+                            HOST,
+                            options.clusterPort(),
+                            List.of(),
+                            options.settings()
+                                    .withValue(SettingsFile.BIND, ConfigValueFactory.fromAnyRef(address.bind())))
                     .withRecovery(RecoveryNumber.read(directory.pki()));
         }
     }
@@ -242,97 +299,77 @@ public final class DevPlatform {
      * @return the welcome text
      */
     public String open() throws IOException {
-        Map<String, @Nullable Object> access = access();
-        directory.writeDevFile(access);
-        return welcome(access, ConsoleLink.make("http://" + HOST + ":" + options.httpPort(), apiKey));
+        ensureDemo();
+        gateway.publish(address.bind(), options.gatewayPort());
+        String database = directory.demoName();
+        Optional<ConnectionLines> demo = demo(database);
+        directory.writeDevFile(access(database, demo));
+        HealthAddress.publish(address.bind(), options.httpPort(), "/v2/health");
+        return new Welcome(
+                        directory.root(),
+                        address,
+                        apiUrl(),
+                        ConsoleLink.make(apiUrl(), apiKey),
+                        gateway(),
+                        pki.caCertificate(),
+                        first,
+                        database,
+                        demo)
+                .text();
     }
 
-    private Map<String, @Nullable Object> access() throws IOException {
-        String apiUrl = "http://" + HOST + ":" + options.httpPort();
+    private Map<String, @Nullable Object> access(String database, Optional<ConnectionLines> demo) {
         Map<String, @Nullable Object> access = new LinkedHashMap<>();
-        access.put("api_url", apiUrl);
+        access.put("api_url", apiUrl());
         access.put("api_key", apiKey);
-        access.put("console_url", apiUrl + "/");
-        access.put("gateway_host", HOST);
+        access.put("console_url", apiUrl() + "/");
+        access.put("gateway_host", address.host());
         access.put("gateway_port", options.gatewayPort());
         access.put("gateway_ca", pki.caCertificate().toString());
-        Optional<ConnectionLines> demo = demo(apiUrl);
         access.put("tenant", demo.isPresent() ? TENANT : null);
-        access.put("database", demo.isPresent() ? DATABASE : null);
-        access.put("dsn", demo.map(lines -> lines.dsn(DATABASE)).orElse(null));
-        access.put("connect", demo.map(lines -> lines.of(DATABASE)).orElse(null));
+        access.put("database", demo.isPresent() ? database : null);
+        access.put("dsn", demo.map(lines -> lines.dsn(database)).orElse(null));
+        access.put("connect", demo.map(lines -> lines.of(database)).orElse(null));
         return access;
     }
 
-    private String gateway() {
-        return HOST + ":" + options.gatewayPort();
+    private String apiUrl() {
+        return "http://" + address.host() + ":" + options.httpPort();
     }
 
-    /** The demo database is created only once. The result is empty if the user has deleted it. */
-    private Optional<ConnectionLines> demo(String apiUrl) throws IOException {
+    private String gateway() {
+        return address.host() + ":" + options.gatewayPort();
+    }
+
+    /** The demo database is created only once. */
+    private void ensureDemo() throws IOException {
         if (!directory.hasDemo()) {
-            DemoDatabase.make(apiUrl, apiKey, TENANT, DATABASE);
+            first.login().ifPresent(login -> node.createTenant(TENANT, login));
+            DemoDatabase.make(apiUrl(), apiKey, TENANT, first);
+            first.fill(node.credentials(TENANT, first.name()).orElseThrow(), gateway.port());
             directory.demoMade();
         } else if (!IdleTimeout.parse(options.idleTimeout()).equals(Optional.of(IdleTimeout.DEFAULT))) {
-            // It was made with what the option was then.
-            DemoDatabase.setIdleTimeout(apiUrl, apiKey, TENANT, DATABASE, options.idleTimeout());
+            // The database still has the value that the option had at its creation.
+            DemoDatabase.setIdleTimeout(apiUrl(), apiKey, TENANT, directory.demoName(), options.idleTimeout());
         }
+    }
+
+    /** Returns empty if the user has deleted the database. */
+    private Optional<ConnectionLines> demo(String database) throws IOException {
         // With the operator's certificate, a line that names the platform's CA would not connect.
         Optional<Path> ca = OperatorCertificate.isSet(SettingsFile.withDefaults(options.settings()))
                 ? Optional.empty()
                 : Optional.of(pki.caCertificate());
-        return node.credentials(TENANT, DATABASE)
+        return node.credentials(TENANT, database)
                 .map(login -> new ConnectionLines(gateway(), login.pgUser(), login.password(), ca));
     }
 
     /** Stops and wakes the demo database {@code rounds} times, for the sake of what the JVM learns by it. */
     public void train(int rounds) throws IOException {
-        Credentials login = node.credentials(TENANT, DATABASE)
+        String database = directory.demoName();
+        Credentials login = node.credentials(TENANT, database)
                 .orElseThrow(() -> new IOException("the demo database was deleted: start with --reset"));
-        DemoDatabase.train(
-                "http://" + HOST + ":" + options.httpPort(), apiKey, login, gateway(), TENANT, DATABASE, rounds);
-    }
-
-    /** Shows the contents of {@code dev.json} without the API key, because terminals may be logged. */
-    private String welcome(Map<String, @Nullable Object> access, String consoleLink) {
-        return """
-
-                SPG99 is ready. Everything is in %s
-
-                  API      %s   (key in dev.json)
-                  Console  %s   (logs you in, once)
-                  Gateway  %s:%s   (CA: %s)
-                  Demo     %s
-
-                Ctrl-C shuts everything down cleanly.""".formatted(
-                        directory.root(),
-                        access.get("api_url"),
-                        consoleLink,
-                        access.get("gateway_host"),
-                        access.get("gateway_port"),
-                        access.get("gateway_ca"),
-                        access.get("connect") instanceof Map<?, ?> connect
-                                ? howToConnect(connect)
-                                : "was deleted; --reset creates it again, but deletes all other data");
-    }
-
-    /** The URI for psql is what node-postgres and Go's drivers take as well. */
-    private static String howToConnect(Map<?, ?> connect) {
-        return """
-                tenant %s, database %s
-
-                  %s
-
-                  Node.js, Go  the same URI
-                  SQLAlchemy   %s
-                  JDBC         %s
-                  .NET         %s""".formatted(
-                        TENANT,
-                        DATABASE,
-                        connect.get("psql"),
-                        connect.get("sqlalchemy"),
-                        connect.get("jdbc"),
-                        connect.get("dotnet"));
+        DemoDatabase.train(apiUrl(), apiKey, login, gateway(), TENANT, database, rounds);
     }
 
     /** Completes when the node no longer works: after {@link #stop}, or because its cluster has excluded it. */
@@ -370,7 +407,7 @@ public final class DevPlatform {
      */
     public DevPlatform startAgain(Consumer<String> progress) throws IOException {
         stopBeforeJvm();
-        return start(options.withoutReset(), progress);
+        return start(options.withoutReset(), first, progress);
     }
 
     /** Shuts everything down cleanly, in less than 10 s. */

@@ -3,6 +3,7 @@ package io.spg99.cluster.machine;
 import io.spg99.cluster.dev.DataDirectory;
 import io.spg99.cluster.dev.FirstKeys;
 import io.spg99.cluster.doctor.JavaHeap;
+import io.spg99.cluster.files.HealthAddress;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
@@ -97,6 +98,7 @@ public final class ClusterNode {
                 DataDirectory directory = DataDirectory.open(locked, false)) {
             // Before the first logger is made.
             System.setProperty("spg99.log.dir", directory.logs().toString());
+            HealthAddress.publish(file.bind(), file.statusPort(), "/ready");
             new ClusterNode(file, directory, OsUser.forPostgres(), status, say).run();
         } finally {
             locked.close();

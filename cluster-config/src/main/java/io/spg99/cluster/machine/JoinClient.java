@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.pki.ClientTls;
 import io.spg99.cluster.pki.Pem;
 import io.spg99.lifecycle.http.JoinToken;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -18,8 +18,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +26,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
@@ -50,11 +47,14 @@ final class JoinClient {
 
     private final JoinToken token;
 
-    JoinClient(JoinToken token) {
-        this.token = token;
+    static {
         // Names the trusted CA in the handshake, so that the API shows the generated certificate.
         // The JDK reads this once, before its first handshake.
         System.setProperty("jdk.tls.client.enableCAExtension", "true");
+    }
+
+    JoinClient(JoinToken token) {
+        this.token = token;
     }
 
     private record Answer(int status, String text) {}
@@ -102,11 +102,12 @@ final class JoinClient {
                                 .formatted(url, IF_ROTATED)));
     }
 
-    private static JsonNode join(String url, String authority, JsonNode application) throws IOException {
+    /** Sends the application only if one of the CAs in {@code authority} has issued the server's certificate. */
+    static JsonNode join(String url, String authority, JsonNode application) throws IOException {
         Answer answer;
         try {
             answer = send(
-                    context(trust(authority)),
+                    ClientTls.trusting(authority),
                     HttpRequest.newBuilder(URI.create(url + "/v2/nodes"))
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString(application.toString())));
@@ -157,23 +158,6 @@ final class JoinClient {
             return context;
         } catch (GeneralSecurityException e) {
             throw new IOException("this Java runtime does not support TLS", e);
-        }
-    }
-
-    private static TrustManager[] trust(String authority) throws IOException {
-        try {
-            KeyStore trusted = KeyStore.getInstance("PKCS12");
-            trusted.load(null, null);
-            trusted.setCertificateEntry(
-                    "ca",
-                    CertificateFactory.getInstance("X.509")
-                            .generateCertificate(
-                                    new ByteArrayInputStream(authority.getBytes(StandardCharsets.US_ASCII))));
-            TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(trusted);
-            return factory.getTrustManagers();
-        } catch (GeneralSecurityException e) {
-            throw new IOException("the platform's certificate cannot be used", e);
         }
     }
 

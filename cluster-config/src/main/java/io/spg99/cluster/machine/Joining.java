@@ -18,7 +18,9 @@ import io.spg99.lifecycle.http.JoinToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -31,6 +33,11 @@ import java.util.function.Consumer;
 public final class Joining {
 
     private static final ObjectMapper JSON = new ObjectMapper();
+
+    /** The files of the Debian package. */
+    private static final Path SERVICE = Path.of("/usr/lib/systemd/system/spg99.service");
+
+    private static final Path SERVICE_CONFIG = Path.of("/etc/spg99/node.conf");
 
     private final NodeFile file;
     private final DataDirectory directory;
@@ -50,16 +57,32 @@ public final class Joining {
         JoinToken token = JoinToken.parse(word)
                 .orElseThrow(() -> new UserError(
                         "the token is invalid or incomplete: copy the whole output of 'spg99 token create'"));
-        try (DataDirectory.Locked locked = DataDirectory.lock(file.data())) {
-            new Joining(file, DataDirectory.open(locked, false)).join(new JoinClient(token), token);
-        }
-        say.accept("%s has joined with the roles %s. To start it: spg99 node --config %s"
-                .formatted(file.name(), String.join(", ", file.roleWords()), config));
+        join(file, token.word(), List.of(token.fingerprint()), new JoinClient(token)::join);
+        say.accept("%s has joined with the roles %s. To start it: %s"
+                .formatted(file.name(), String.join(", ", file.roleWords()), startCommand(config)));
     }
 
-    private void join(JoinClient client, JoinToken token) throws IOException {
+    private static String startCommand(Path config) {
+        boolean isOfService = config.toAbsolutePath().normalize().equals(SERVICE_CONFIG) && Files.exists(SERVICE);
+        return isOfService ? "systemctl enable --now spg99" : "spg99 node --config " + config;
+    }
+
+    /** Sends an application to a control node, and returns its answer. */
+    @FunctionalInterface
+    interface Platform {
+        JsonNode admit(JsonNode application) throws IOException;
+    }
+
+    /** @param authorities the fingerprints of the platform's CAs */
+    static void join(NodeFile file, String token, List<String> authorities, Platform platform) throws IOException {
+        try (DataDirectory.Locked locked = DataDirectory.lock(file.data())) {
+            new Joining(file, DataDirectory.open(locked, false)).apply(token, authorities, platform);
+        }
+    }
+
+    private void apply(String token, List<String> authorities, Platform platform) throws IOException {
         if (PlatformPki.isIn(directory.pki())
-                && !new CaFiles(directory.pki()).trusted().contains(token.fingerprint())) {
+                && Collections.disjoint(new CaFiles(directory.pki()).trusted(), authorities)) {
             throw new UserError(("%s belongs to a node of another platform, or to one that has missed a rotation of the"
                             + " CA: name another directory with spg99.node.data")
                     .formatted(directory.root()));
@@ -68,11 +91,11 @@ public final class Joining {
         for (String name : RoleIdentities.names(file.roles())) {
             requests.put(name, SigningRequest.makeFor(file.name()));
         }
-        save(requests, client.join(application(token, requests)));
+        save(requests, platform.admit(application(token, requests)));
     }
 
-    private ObjectNode application(JoinToken token, Map<String, SigningRequest> requests) {
-        ObjectNode body = JSON.createObjectNode().put("token", token.word()).put("host", file.advertise());
+    private ObjectNode application(String token, Map<String, SigningRequest> requests) {
+        ObjectNode body = JSON.createObjectNode().put("token", token).put("host", file.advertise());
         file.gatewayHost().ifPresent(host -> body.put("gateway_host", host));
         body.set("roles", JSON.valueToTree(file.roleWords()));
         body.set("requests", JSON.valueToTree(SigningRequest.texts(requests)));

@@ -1,6 +1,9 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.adoption.TimelineSearch;
+import io.spg99.cluster.kubernetes.KubernetesApi;
+import io.spg99.cluster.kubernetes.PodTokens;
+import io.spg99.cluster.kubernetes.TrustPublisher;
 import io.spg99.cluster.pki.ApiCertificates;
 import io.spg99.cluster.pki.OperatorCertificate;
 import io.spg99.cluster.rotation.MasterKeyFiles;
@@ -30,6 +33,7 @@ import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -48,6 +52,8 @@ import org.jspecify.annotations.Nullable;
 final class ControlRole {
 
     private static final Duration API_STOP_LIMIT = Duration.ofMillis(500);
+
+    private static final Duration PUBLISH_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration RECONCILE_INTERVAL = Duration.ofMinutes(1);
 
@@ -68,7 +74,12 @@ final class ControlRole {
     private @Nullable ApiSettings apiSettings;
 
     /** Null until {@link #start}. */
-    private @Nullable Catalog catalog;
+    private volatile @Nullable Catalog catalog;
+
+    /** Present in a pod that lets other pods join. */
+    private final Optional<KubernetesApi> kubernetes;
+
+    private final Optional<PodTokens> podTokens;
 
     ControlRole(NodeContext node, NodeHealth health, NodeList nodes, Optional<Revocations> revocations) {
         this.node = node;
@@ -77,6 +88,9 @@ final class ControlRole {
         this.health = health;
         this.revocations = revocations;
         this.nodes = nodes;
+        this.kubernetes = KubernetesApi.of(node.config(), System.getenv());
+        this.podTokens = kubernetes.map(
+                cluster -> new PodTokens(cluster::signingKeys, cluster.namespace(), InstantSource.system()));
     }
 
     /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
@@ -95,6 +109,9 @@ final class ControlRole {
                 .start(system, apiSettings())
                 .toCompletableFuture()
                 .join();
+        kubernetes
+                .map(cluster -> new TrustPublisher(cluster, node.pki().caCertificate(), InstantSource.system()))
+                .ifPresent(publisher -> node.repeat(PUBLISH_INTERVAL, () -> publisher.publish(catalog != null)));
     }
 
     /** Serves the whole API, and takes over the port of the early API if that was started. */
@@ -138,6 +155,15 @@ final class ControlRole {
         StoredDatabases journal = catalog.storedDatabases(SerializationExtension.get(system));
         return new TimelineSearch(
                 system, () -> journal.timelinesInUse(settings.member().recovery()), formats::whyNoSeals);
+    }
+
+    /** Blocks. */
+    void createTenant(String name, Credentials login) {
+        Objects.requireNonNull(catalog)
+                .tenants()
+                .create(name, login)
+                .toCompletableFuture()
+                .join();
     }
 
     /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */
@@ -209,9 +235,7 @@ final class ControlRole {
 
     private ApiSettings readApiSettings() throws IOException {
         ApiSettings plain = ApiSettings.from(
-                        node.config(),
-                        settings.member().bind(),
-                        settings.doors().http())
+                        node.config(), settings.clientBind(), settings.doors().http())
                 .withNodeSecret(AdminAccess.renewNodeSecret(settings.data()));
         ApiSettings chosen = OperatorCertificate.isSet(node.config()) ? plain.withOperatorCertificate() : plain;
         return settings.member().tls().isPresent() ? chosen.withTls(tls()) : chosen;
@@ -238,6 +262,7 @@ final class ControlRole {
                 settings.member().recovery(),
                 this::apiUrls,
                 revocations,
+                podTokens,
                 node.resources().blocking());
     }
 

@@ -56,7 +56,7 @@ final class GatewayRole {
         TlsIdentity serverIdentity = node.pki().gatewayServer(settings.externalHosts());
         TlsIdentity clientIdentity = node.pki().internal(TlsIdentity.GATEWAY);
         Map<String, Object> overrides = Map.of(
-                "host", settings.member().bind(),
+                "host", settings.clientBind(),
                 "port", settings.doors().gateway(),
                 "tls.server-certificate", serverIdentity.certificate().toString(),
                 "tls.server-key", serverIdentity.key().toString(),
@@ -64,9 +64,11 @@ final class GatewayRole {
                 "tls.client-key", clientIdentity.key().toString(),
                 "tls.backend-ca", clientIdentity.ca().toString(),
                 "tls.backend-name", TlsIdentity.SERVER_NAME);
-        return GatewaySettings.from(
+        GatewaySettings read = GatewaySettings.from(
                 ConfigFactory.parseMap(overrides).withFallback(node.config().getConfig("spg99.gateway")),
                 OperatorCertificate.of(node.config()).map(certificate -> certificate::refresh));
+        boolean isDev = settings.member().tls().isEmpty();
+        return isDev && SettingsFile.allowsPlaintext(node.config()) ? read.withPlaintext() : read;
     }
 
     private static void warmUp(GatewaySettings settings) {

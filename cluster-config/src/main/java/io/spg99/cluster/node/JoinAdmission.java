@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.kubernetes.PodTokens;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.cluster.rotation.MasterKeyFiles;
@@ -38,6 +39,7 @@ final class JoinAdmission implements NodeAdmission {
     private final int recovery;
     private final Supplier<List<String>> urls;
     private final Optional<Revocations> revocations;
+    private final Optional<PodTokens> pods;
     private final Executor blocking;
     private final FollowedFiles<String> cas;
 
@@ -48,7 +50,9 @@ final class JoinAdmission implements NodeAdmission {
             int recovery,
             Supplier<List<String>> urls,
             Optional<Revocations> revocations,
+            Optional<PodTokens> pods,
             Executor blocking) {
+        this.pods = pods;
         this.authority = authority;
         this.secrets = secrets;
         this.masterKey = masterKey;
@@ -82,6 +86,12 @@ final class JoinAdmission implements NodeAdmission {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    @Override
+    public Optional<CompletionStage<Optional<String>>> checkForeign(String token, Set<String> roles) {
+        return pods.filter(present -> PodTokens.isOfPod(token))
+                .map(verifier -> CompletableFuture.supplyAsync(() -> verifier.refusal(token, roles), blocking));
     }
 
     @Override

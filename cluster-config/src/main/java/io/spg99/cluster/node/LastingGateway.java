@@ -21,6 +21,26 @@ public final class LastingGateway {
 
     private volatile Optional<GatewayServer> server = Optional.empty();
 
+    private volatile boolean hidden;
+
+    /** Makes the Gateway start on a free port of the loopback address, where no client expects it, until {@link #publish}. */
+    public void hide() {
+        hidden = true;
+    }
+
+    /** The port of the started Gateway. */
+    public int port() {
+        return server.orElseThrow().port();
+    }
+
+    /** Moves a hidden Gateway to the address of its clients. Blocks. */
+    public void publish(String host, int port) {
+        if (hidden) {
+            server.orElseThrow().moveTo(host, port).toCompletableFuture().join();
+            hidden = false;
+        }
+    }
+
     /** Starts it, or has it go on in this ActorSystem, until that ends. Blocks. */
     GatewayServer join(
             ActorSystem<?> system,
@@ -29,7 +49,8 @@ public final class LastingGateway {
             DatabaseLeases databases,
             MeterRegistry meters) {
         server.ifPresent(there -> there.joinCluster(system, tenants, databases, meters));
-        GatewayServer joined = server.orElseGet(() -> GatewayServer.start(system, settings, tenants, databases, meters)
+        GatewaySettings first = hidden ? settings.withAddress("127.0.0.1", 0) : settings;
+        GatewayServer joined = server.orElseGet(() -> GatewayServer.start(system, first, tenants, databases, meters)
                 .toCompletableFuture()
                 .join());
         server = Optional.of(joined);

@@ -333,6 +333,11 @@ public final class Node {
         return control.credentials(tenant, database);
     }
 
+    /** Creates a tenant with a chosen login, which the API cannot do. Needs the control role. */
+    public void createTenant(String name, Credentials login) {
+        control.createTenant(name, login);
+    }
+
     /** Makes this secret a bootstrap API key, unless it was revoked. Needs the control role. */
     public void ensureKey(String apiKey) {
         control.ensureKey(apiKey);

@@ -25,9 +25,10 @@ record NodeContext(NodeSettings settings, Identities pki, ActorSystem<Void> syst
     /** Waits until the storage is open, which only a compute node or a Pageserver has. */
     SystemTimeline systemTimeline() {
         return new SystemTimeline(
-                resources.storage().objects(),
-                settings.secrets().systemTimeline(),
-                settings.member().recovery());
+                        resources.storage().objects(),
+                        settings.secrets().systemTimeline(),
+                        settings.member().recovery())
+                .configuredBy(config());
     }
 
     /** Starts a top-level actor, which runs until the node stops. */

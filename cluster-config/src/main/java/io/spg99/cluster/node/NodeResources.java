@@ -118,7 +118,7 @@ final class NodeResources implements AutoCloseable {
         if (objects instanceof AutoCloseable closeable) {
             resources.add(closeable);
         }
-        requireCurrentRecovery(settings, objects);
+        requireCurrentRecovery(settings, config, objects);
         BaseImages images =
                 new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
@@ -147,12 +147,13 @@ final class NodeResources implements AutoCloseable {
     }
 
     /** A node may start while object storage is away. The system database repeats this check before it starts. */
-    private static void requireCurrentRecovery(NodeSettings settings, ObjectStore objects) {
+    private static void requireCurrentRecovery(NodeSettings settings, Config config, ObjectStore objects) {
         try {
             new SystemTimeline(
                             objects,
                             settings.secrets().systemTimeline(),
                             settings.member().recovery())
+                    .configuredBy(config)
                     .mismatch()
                     .ifPresent(why -> {
                         throw new UserError(why);

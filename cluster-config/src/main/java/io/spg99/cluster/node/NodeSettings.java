@@ -74,6 +74,14 @@ public record NodeSettings(
         return has(Role.CONTROL) || has(Role.COMPUTE) || has(Role.GATEWAY);
     }
 
+    /** The address of the Gateway and the API. {@code spg99 dev} keeps all its other ports on the loopback address. */
+    String clientBind() {
+        Config own = member.settings();
+        return member.tls().isEmpty() && own.hasPath(SettingsFile.BIND)
+                ? own.getString(SettingsFile.BIND)
+                : member.bind();
+    }
+
     /** The host names under which external clients may reach this node; its server certificate names them all. */
     List<String> externalHosts() {
         Config own = member.settings();

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +32,10 @@ public final class SettingsFile {
 
     /** The directory of an installed PostgreSQL; empty for the bundled one. */
     public static final String POSTGRES_HOME = "spg99.compute.postgres.home";
+
+    public static final String BIND = "spg99.address.bind";
+
+    private static final String PLAINTEXT = "spg99.gateway.allow-plaintext";
 
     /** What the program decides, and how to tell it. By the longest path that fits. */
     static final Map<String, String> DECIDED = Map.of(
@@ -232,6 +237,15 @@ public final class SettingsFile {
         } catch (IllegalArgumentException | ConfigException e) {
             throw new UserError(file + ": " + e.getMessage());
         }
+    }
+
+    /** Also takes 1 and 0, which are common in environment variables. */
+    public static boolean allowsPlaintext(Config all) {
+        return switch (all.getString(PLAINTEXT).strip().toLowerCase(Locale.ROOT)) {
+            case "true", "yes", "on", "1" -> true;
+            case "false", "no", "off", "0", "" -> false;
+            default -> throw new UserError("SPG99_ALLOW_PLAINTEXT must be true or false");
+        };
     }
 
     /** Returns the ports of a compute node's PostgreSQL servers. */

@@ -9,6 +9,7 @@ import io.spg99.cluster.node.Computes;
 import io.spg99.cluster.node.ImageFiles;
 import io.spg99.cluster.node.ObjectStorage;
 import io.spg99.cluster.node.Reachable;
+import io.spg99.cluster.node.Role;
 import io.spg99.cluster.node.SafekeeperHome;
 import io.spg99.cluster.node.SettingsFile;
 import io.spg99.cluster.recovery.Recoveries;
@@ -71,6 +72,15 @@ public record RecoverySite(Path data, Config settings, Optional<NodeFile> node, 
     @Override
     public boolean hasOwnCatalog() {
         return JournalAddress.named(settings).isPresent();
+    }
+
+    @Override
+    public boolean mayReachBucket() {
+        return ObjectStorage.isLocal(settings)
+                || !settings.getString(S3 + "access-key").isEmpty()
+                || node.map(file -> file.roles().contains(Role.COMPUTE)
+                                || file.roles().contains(Role.PAGESERVER))
+                        .orElse(true);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.spg99.cluster.system;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.typesafe.config.Config;
 import io.spg99.cluster.recovery.Recoveries;
 import io.spg99.cluster.rotation.DerivedId;
 import io.spg99.lifecycle.model.Base;
@@ -60,6 +61,9 @@ public final class SystemTimeline implements Recoveries {
     private final TimelineId id;
     private final int recovery;
 
+    /** Whether a new platform may begin beside another one. */
+    private final boolean shared;
+
     @SuppressWarnings("ArrayRecordComponent") // a few bytes of WAL, never compared and never changed
     private record Begin(
             int format, String image, long systemIdentifier, int segmentSize, long start, byte[] firstWal) {
@@ -95,6 +99,16 @@ public final class SystemTimeline implements Recoveries {
 
     /** @param recovery the one that this node's cluster belongs to */
     public SystemTimeline(ObjectStore objects, TimelineId id, int recovery) {
+        this(objects, id, recovery, true);
+    }
+
+    /** Returns the same for a node with these settings. */
+    public SystemTimeline configuredBy(Config all) {
+        return new SystemTimeline(objects, id, recovery, all.getBoolean("spg99.object-storage.shared"));
+    }
+
+    private SystemTimeline(ObjectStore objects, TimelineId id, int recovery, boolean shared) {
+        this.shared = shared;
         this.recovery = recovery;
         this.objects = objects;
         this.id = id;
@@ -141,11 +155,20 @@ public final class SystemTimeline implements Recoveries {
             return Optional.of("object storage is a copy from 'spg99 backup copy', which lacks the last commits: run"
                     + " 'spg99 recover' on it, with an empty data directory");
         }
+        if (!shared && !exists() && hasOtherPlatform()) {
+            return Optional.of(
+                    "object storage already has another platform, so no new one is created there: recover that"
+                            + " platform from it, or give the new one an empty bucket or prefix");
+        }
         return latest == recovery
                 ? Optional.empty()
                 : Optional.of(("this node belongs to recovery %d of its platform, which object storage does not have:"
                                 + " give it the same spg99.object-storage settings as 'spg99 recover' had")
                         .formatted(recovery));
+    }
+
+    private boolean hasOtherPlatform() throws IOException {
+        return objects.listDirectories("system/").stream().anyMatch(name -> !name.equals(id.value()));
     }
 
     /**

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -17,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,6 +64,21 @@ class SystemTimelineTest {
         assertEquals(2, other.base(this::make).timeline().systemIdentifier());
         assertFalse(other.isCreated());
         assertTrue(timeline.isCreated());
+    }
+
+    @Test
+    void givenABucketThatIsNotShared_thenOnlyItsFirstPlatformBegins() throws IOException {
+        Config notShared = ConfigFactory.parseString("spg99.object-storage.shared = false");
+        timeline.configuredBy(notShared).base(this::make);
+        SystemTimeline other = new SystemTimeline(new LocalObjectStore(directory), SystemTimeline.id(new byte[] {9}));
+
+        assertThrows(IOException.class, () -> other.configuredBy(notShared).base(this::make));
+        assertTrue(other.configuredBy(notShared).mismatch().orElseThrow().contains("already has another platform"));
+        assertFalse(other.exists());
+
+        // Platforms that have shared a bucket before go on.
+        other.base(this::make);
+        assertEquals(Optional.empty(), other.configuredBy(notShared).mismatch());
     }
 
     @Test

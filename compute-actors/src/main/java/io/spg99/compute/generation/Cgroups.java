@@ -77,6 +77,10 @@ public final class Cgroups {
             Files.createDirectories(group);
             Files.writeString(group.resolve("cpu.max"), Math.round(profile.cpus() * PERIOD) + " " + PERIOD);
             Files.writeString(group.resolve("memory.max"), Long.toString((long) profile.memoryMb() << 20));
+            // Otherwise a server would go on beyond its memory in swap. The kernel may have no such file.
+            if (Files.exists(group.resolve("memory.swap.max"))) {
+                Files.writeString(group.resolve("memory.swap.max"), "0");
+            }
             Files.writeString(group.resolve("cgroup.procs"), Long.toString(postmaster));
         } catch (IOException e) {
             LOG.warn("a server runs without its limits: group={} reason={}", group, e.toString());

@@ -30,8 +30,10 @@ class CgroupsTest {
     @Test
     void givenADelegatedPart_whenAServerIsLimited_thenItIsInAGroupOfItsProfile() throws IOException {
         Profile profile = Profile.L1;
+        Path group = Files.createDirectories(directory.resolve("cgroup/system.slice/spg99.service/db-3"));
+        Files.writeString(group.resolve("memory.swap.max"), "max");
         found("cpuset cpu memory").orElseThrow().limit("db-3", profile, 4711);
-        Path group = directory.resolve("cgroup/system.slice/spg99.service/db-3");
+        assertEquals("0", Files.readString(group.resolve("memory.swap.max")));
         assertEquals("50000 100000", Files.readString(group.resolve("cpu.max")));
         assertEquals(String.valueOf(512L << 20), Files.readString(group.resolve("memory.max")));
         assertEquals("4711", Files.readString(group.resolve("cgroup.procs")));

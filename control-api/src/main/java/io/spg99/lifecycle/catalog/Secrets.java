@@ -24,6 +24,11 @@ public final class Secrets {
         return java.util.HexFormat.of().formatHex(bytes(16));
     }
 
+    /** A new tenant's user and password. */
+    public Credentials login() {
+        return new Credentials(pgUser(), password());
+    }
+
     /** {@code tnt_} and 10 characters: about 51 bits, made unique by the catalog. */
     String pgUser() {
         StringBuilder name = new StringBuilder("tnt_");

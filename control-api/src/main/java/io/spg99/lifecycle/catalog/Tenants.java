@@ -42,8 +42,13 @@ public final class Tenants {
 
     /** Fails with {@link CatalogConflict} if the name is taken. */
     public CompletionStage<NewTenant> create(String name) {
-        Tenant tenant = new Tenant(secrets.id(), name, secrets.pgUser(), false, clock.instant());
-        String password = secrets.password();
+        return create(name, secrets.login());
+    }
+
+    /** @param login a user that no tenant has, and a password of printable ASCII characters */
+    public CompletionStage<NewTenant> create(String name, Credentials login) {
+        Tenant tenant = new Tenant(secrets.id(), name, login.pgUser(), false, clock.instant());
+        String password = login.password();
         return sql.transaction(connection -> {
             Plan.checkRoom(connection, "tenant");
             insert(connection, tenant, password);

@@ -23,6 +23,15 @@ public interface NodeAdmission {
         return Optional.empty();
     }
 
+    /**
+     * Checks a token that the platform has not issued, such as that of a pod. It can be used again.
+     *
+     * @return empty for a one-time token; otherwise why it does not admit these roles, if it does not
+     */
+    default Optional<CompletionStage<Optional<String>>> checkForeign(String token, Set<String> roles) {
+        return Optional.empty();
+    }
+
     /** @return fails with {@link UnusableRequest} if a signing request is missing, too much or damaged */
     CompletionStage<Papers> admit(Applicant applicant);
 

@@ -198,19 +198,20 @@ final class NodeRoutes {
                         .distinct()
                         .toList(),
                 body.texts("requests"));
-        return tokens.check(token, wanted)
-                .thenCompose(verdict -> {
-                    requireGood(verdict);
-                    return admission.admit(applicant);
-                })
+        Optional<CompletionStage<Optional<String>>> foreign = admission.checkForeign(token, wanted);
+        CompletionStage<Void> checked = foreign.map(check -> check.thenAccept(refusal -> refusal.ifPresent(why -> {
+                    throw ApiError.forbidden(why, Map.of());
+                })))
+                .orElseGet(() -> tokens.check(token, wanted).thenAccept(NodeRoutes::requireGood));
+        return checked.thenCompose(good -> admission.admit(applicant))
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(
                         Refused.cause(failure) instanceof UnusableRequest unusable
                                 ? ApiError.badField("requests", String.valueOf(unusable.getMessage()))
                                 : failure))
-                .thenCompose(papers -> tokens.use(token, wanted).thenApply(verdict -> {
-                    requireGood(verdict);
-                    return Responses.json(StatusCodes.CREATED, json(papers));
-                }));
+                .thenCompose(papers -> (foreign.isPresent()
+                                ? checked
+                                : tokens.use(token, wanted).thenAccept(NodeRoutes::requireGood))
+                        .thenApply(used -> Responses.json(StatusCodes.CREATED, json(papers))));
     }
 
     private static Optional<String> host(JsonBody body, String field) {

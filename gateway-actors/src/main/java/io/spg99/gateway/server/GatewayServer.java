@@ -65,7 +65,8 @@ public final class GatewayServer {
 
     private final MultiThreadIoEventLoopGroup loops;
     private final GatewayContext context;
-    private final Channel listener;
+    private final ServerBootstrap bootstrap;
+    private volatile Channel listener;
     private final LeaseSettings leases;
     private final LeaseMetrics leaseMetrics;
     private final CompositeMeterRegistry meters;
@@ -76,12 +77,14 @@ public final class GatewayServer {
     private GatewayServer(
             MultiThreadIoEventLoopGroup loops,
             GatewayContext context,
+            ServerBootstrap bootstrap,
             Channel listener,
             LeaseSettings leases,
             LeaseMetrics leaseMetrics,
             CompositeMeterRegistry meters) {
         this.loops = loops;
         this.context = context;
+        this.bootstrap = bootstrap;
         this.listener = listener;
         this.leases = leases;
         this.leaseMetrics = leaseMetrics;
@@ -180,7 +183,7 @@ public final class GatewayServer {
                 new AtomicReference<>(Optional.empty()));
         context.metrics().countIdle(metrics, context.pools());
         cluster.set(ClusterLink.open(context, system, tenants, databases, leaseSettings, leaseMetrics));
-        new ServerBootstrap()
+        ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
                 .channelFactory(listeners)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
@@ -189,29 +192,48 @@ public final class GatewayServer {
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK)
-                .childHandler(new ClientInitializer(context))
-                .bind(settings.host(), settings.port())
-                .addListener(bound -> {
-                    if (bound.isSuccess()) {
-                        Channel listener = ((ChannelFuture) bound).channel();
-                        GatewayServer server =
-                                new GatewayServer(loops, context, listener, leaseSettings, leaseMetrics, metrics);
-                        LOG.info(
-                                "Gateway {} listens on {}:{}, TLS by {}, {}",
-                                name,
-                                settings.host(),
-                                server.port(),
-                                TlsContexts.provider(),
-                                epoll ? "epoll" : "NIO");
-                        started.complete(server);
-                    } else {
-                        cluster.latest().leave();
-                        started.completeExceptionally(new IOException(
-                                "the Gateway cannot listen on " + settings.host() + ":" + settings.port()
-                                        + "; choose another port or stop the program that uses it",
-                                bound.cause()));
-                    }
-                });
+                .childHandler(new ClientInitializer(context));
+        bootstrap.bind(settings.host(), settings.port()).addListener(bound -> {
+            if (bound.isSuccess()) {
+                Channel listener = ((ChannelFuture) bound).channel();
+                GatewayServer server =
+                        new GatewayServer(loops, context, bootstrap, listener, leaseSettings, leaseMetrics, metrics);
+                LOG.info(
+                        "Gateway {} listens on {}:{}, TLS by {}, {}",
+                        name,
+                        settings.host(),
+                        server.port(),
+                        TlsContexts.provider(),
+                        epoll ? "epoll" : "NIO");
+                started.complete(server);
+            } else {
+                cluster.latest().leave();
+                started.completeExceptionally(cannotListen(settings.host(), settings.port(), bound.cause()));
+            }
+        });
+    }
+
+    private static IOException cannotListen(String host, int port, Throwable cause) {
+        return new IOException(
+                "the Gateway cannot listen on " + host + ":" + port
+                        + "; choose another port or stop the program that uses it",
+                cause);
+    }
+
+    /** Listens on another address from now on. Connected clients stay. */
+    public CompletionStage<Done> moveTo(String host, int port) {
+        CompletableFuture<Done> moved = new CompletableFuture<>();
+        bootstrap.bind(host, port).addListener(bound -> {
+            if (bound.isSuccess()) {
+                Channel former = listener;
+                listener = ((ChannelFuture) bound).channel();
+                LOG.info("Gateway {} listens on {}:{}", leases.gateway(), host, port());
+                former.close().addListener(closed -> moved.complete(Done.getInstance()));
+            } else {
+                moved.completeExceptionally(cannotListen(host, port, bound.cause()));
+            }
+        });
+        return moved;
     }
 
     /**

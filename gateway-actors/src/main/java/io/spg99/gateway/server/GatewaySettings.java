@@ -194,11 +194,16 @@ public record GatewaySettings(
                         AddressRanges.parse(gateway.getStringList("admin-addresses"))));
     }
 
+    public GatewaySettings withAddress(String otherHost, int otherPort) {
+        return new GatewaySettings(
+                otherHost, otherPort, ioThreads, tls, times, limits, backoff, pool, plaintext, addresses);
+    }
+
     GatewaySettings withLimits(Limits others) {
         return new GatewaySettings(host, port, ioThreads, tls, times, others, backoff, pool, plaintext, addresses);
     }
 
-    /** For benchmarks: no configuration lets clients do without TLS. */
+    /** Lets clients connect without TLS. It is for benchmarks and {@code spg99 dev}; no node of a cluster allows it. */
     public GatewaySettings withPlaintext() {
         return new GatewaySettings(host, port, ioThreads, tls, times, limits, backoff, pool, true, addresses);
     }

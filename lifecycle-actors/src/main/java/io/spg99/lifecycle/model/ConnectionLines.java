@@ -11,7 +11,7 @@ import java.util.Optional;
 /**
  * What to write in which client to connect to a database; each line works as it is. Passwords are in them: not for logs.
  *
- * <p>All characters of user and password may stand in a URI as they are.
+ * <p>A generated password needs no escaping, but one from {@code POSTGRES_PASSWORD} may.
  *
  * @param gateway {@code host:port}
  * @param ca      the Gateway's CA, if the client can read that file. node-postgres checks certificates whatever {@code sslmode} says, so it must
@@ -30,16 +30,19 @@ public record ConnectionLines(String gateway, String user, String password, Opti
     }
 
     private String uri(String scheme, String database, String sslMode) {
-        return scheme + "://" + user + (password.isEmpty() ? "" : ":" + password) + "@" + gateway + "/" + database
+        return scheme + "://" + user + (password.isEmpty() ? "" : ":" + encoded(password)) + "@" + gateway + "/"
+                + database
                 + "?sslmode=" + sslMode
                 + ca.map(file -> "&sslrootcert=" + encoded(file)).orElse("");
     }
 
     /** Slashes may stay, and are easier to read. */
     private static String encoded(Path file) {
-        return URLEncoder.encode(file.toString(), StandardCharsets.UTF_8)
-                .replace("+", "%20")
-                .replace("%2F", "/");
+        return encoded(file.toString()).replace("%2F", "/");
+    }
+
+    private static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
     }
 
     /** By client, in the order in which to show them. */
@@ -48,7 +51,7 @@ public record ConnectionLines(String gateway, String user, String password, Opti
         lines.put("psql", "psql \"" + dsn(database) + "\"");
         lines.put(
                 "jdbc",
-                "jdbc:postgresql://" + gateway + "/" + database + "?user=" + user + "&password=" + password
+                "jdbc:postgresql://" + gateway + "/" + database + "?user=" + user + "&password=" + encoded(password)
                         + "&sslmode=require");
         lines.put("node", ca.isPresent() ? dsn(database) : uri("postgres", database, "no-verify"));
         lines.put("sqlalchemy", uri("postgresql", database, "require"));
@@ -60,7 +63,8 @@ public record ConnectionLines(String gateway, String user, String password, Opti
     private String dotnet(String database) {
         int colon = gateway.lastIndexOf(':');
         return "Host=" + gateway.substring(0, colon) + ";Port=" + gateway.substring(colon + 1) + ";Database=" + database
-                + ";Username=" + user + ";Password=" + password
+                + ";Username=" + user + ";Password="
+                + (encoded(password).equals(password) ? password : "'" + password.replace("'", "''") + "'")
                 + ca.map(file -> ";SSL Mode=VerifyFull;Root Certificate=" + file)
                         .orElse(";SSL Mode=Require");
     }

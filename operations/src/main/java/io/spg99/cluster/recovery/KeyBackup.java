@@ -61,6 +61,10 @@ public final class KeyBackup {
             say.accept("Warning: " + Recovery.OWN_CATALOG + ".");
             return;
         }
+        if (!site.mayReachBucket()) {
+            say.accept("This node has no keys for %s, so the bucket was not checked.".formatted(site.bucketName()));
+            return;
+        }
         try (Site.Bucket bucket = site.readBucket()) {
             if (!site.recoveries(bucket.objects(), keys.platform()).exists()) {
                 say.accept(("Warning: %s does not have this platform, so the file does not say where the bucket is."

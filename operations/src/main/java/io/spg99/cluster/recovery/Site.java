@@ -26,6 +26,11 @@ public interface Site {
     /** Returns empty for {@code spg99 dev}. */
     Optional<? extends NodeAddresses> node();
 
+    /** Returns false for a node that has no use for the bucket and was given no keys for it. */
+    default boolean mayReachBucket() {
+        return true;
+    }
+
     /** Returns the command that starts the platform or the node. */
     String startCommand();
 

@@ -16,7 +16,22 @@ cp "$here/debian/service" "$root/usr/lib/spg99/service"
 cp "$here/debian/spg99.service" "$root/usr/lib/systemd/system/spg99.service"
 ln -s ../lib/spg99/spg99 "$root/usr/bin/spg99"
 
-cp "$here/debian/postinst" "$here/debian/prerm" "$here/debian/postrm" "$control"
+cp "$here/debian/prerm" "$here/debian/postrm" "$control"
+# The package cannot depend on a Java, because SPG99_JAVA_HOME may name one that is in no package. So its scripts look for
+# one with the launcher's own functions.
+{
+    sed -n -e '/^fail() {/,/^}/p' -e '/^java_version() {/,/^}/p' -e '/^find_java() {/,/^}/p' "$home/spg99"
+    cat <<'END'
+SPG99_JAVA_HOME=$(sed -n 's/^ *SPG99_JAVA_HOME=//p' /etc/default/spg99 2>/dev/null | tr -d "\"'")
+JAVA_HOME='' tool=java kit=Java to_install=openjdk-21-jre-headless user_home=/nonexistent
+(find_java) || fail 'the service reads SPG99_JAVA_HOME from /etc/default/spg99. Install this package again when Java is there.'
+END
+} >"$stage/require-java"
+for script in preinst postinst; do
+    sed "/^# @REQUIRE_JAVA@/{r $stage/require-java
+d}" "$here/debian/$script" >"$control/$script"
+    chmod +x "$control/$script"
+done
 echo /etc/spg99/node.conf >"$control/conffiles"
 # The size is that of the archive, because the answer of du depends on the file system.
 archive "$root" . >"$stage/data.tar"

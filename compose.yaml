@@ -1,0 +1,20 @@
+# SPG99 for development: docker compose up --wait
+# docs/operations/docker.md says how to build the image, and how it differs from the postgres image.
+services:
+  db:
+    image: spg99
+    # The image is in no registry.
+    pull_policy: never
+    environment:
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD to a password of your choice}
+      POSTGRES_DB: app
+      SPG99_ALLOW_PLAINTEXT: "true"
+    ports:
+      - 127.0.0.1:5432:5432
+      # The API and the Console. 'docker compose logs' has a link that logs you in.
+      - 127.0.0.1:8080:8080
+    volumes:
+      - data:/var/lib/spg99
+
+volumes:
+  data:

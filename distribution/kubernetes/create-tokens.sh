@@ -1,6 +1,6 @@
 #!/bin/sh
 # Gives a join token to each pod that has not joined its platform: create-tokens.sh [option of kubectl]...
-# It can be run at any time, and again.
+# Only a chart with join.automatic=false needs it. It can be run at any time, and again.
 set -eu
 
 fail() {
@@ -24,6 +24,9 @@ issuer=${issuer:-spg99-control-0}
 # spg99-control-0 never waits for a token, but it needs one if it has lost its volume.
 waiting=$(echo "$pods" | sed -n -e "/^$issuer /d" -e '/^spg99-control-0 .* ready=False$/s/=True/=/' \
     -e '/initialized=True/!s/ .*//p')
+for pod in $(echo "$pods" | sed -n 's/ initialized=True ready=False$//p'); do
+    echo "$pod is not ready. If you have removed its node, it gets a token only after you delete it and its claim." >&2
+done
 [ -n "$waiting" ] || { echo "All pods have joined." && exit 0; }
 
 [ -n "$(kubectl "$@" get secret spg99-tokens --ignore-not-found --output name)" ] ||

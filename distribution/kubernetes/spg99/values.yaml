@@ -35,6 +35,11 @@ tls:
   # More names for the generated certificate. It already has those of the Services.
   extraNames: []
 
+join:
+  # true: pods join with their ServiceAccount's token. The control pods get a Role for the ConfigMap spg99-ca.
+  # false: SPG99 never calls the Kubernetes API, and you run create-tokens.sh for each new pod.
+  automatic: true
+
 zones:
   # true: the control nodes, and the Safekeepers of each group, run only in different zones, so you need three.
   # false: the scheduler prefers different zones.
@@ -42,7 +47,7 @@ zones:
   # The zone of each pod, such as spg99-safekeeper-1: eu-central-1a. Only Kubernetes before 1.35 needs this.
   ofPods: {}
 
-# Each of the five roles has resources, volume, nodeSelector and tolerations.
+# Each of the five roles has resources, volume, nodeSelector, tolerations and affinity, which adds to the chart's rules.
 # Kubernetes cannot change the volume of a StatefulSet. An empty storageClass means the cluster's default.
 control:
   replicas: 3
@@ -52,6 +57,7 @@ control:
   volume: {size: 10Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
   # The Service spg99-api. It takes the same values as gateway.service.
   service: {type: ClusterIP, annotations: {}}
 
@@ -63,6 +69,7 @@ compute:
   volume: {size: 100Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 gateway:
   replicas: 2
@@ -74,6 +81,7 @@ gateway:
   volume: {size: 1Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
   # The Service spg99-gateway. It also takes loadBalancerSourceRanges and externalTrafficPolicy. For a LoadBalancer or a
   # NodePort, that policy is Local by default, because Cluster hides the addresses of clients.
   service: {type: ClusterIP, annotations: {}}
@@ -87,6 +95,7 @@ safekeeper:
   volume: {size: 100Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
 
 pageserver:
   replicas: 2
@@ -96,6 +105,10 @@ pageserver:
   volume: {size: 50Gi, storageClass: ""}
   nodeSelector: {}
   tolerations: []
+  affinity: {}
+
+# How long a deleted pod keeps serving while other nodes restart. Add a minute for each further group of Safekeepers.
+stopTurnTimeoutSeconds: 300
 
 # Each role, and each group of Safekeepers, lets Kubernetes evict only one pod at a time.
 disruptionBudgets: true
@@ -118,9 +131,20 @@ settings: ""
 javaOptions: ""
 # More environment variables for every node, as in a container's env. Keep the keys of the bucket out of them.
 extraEnv: []
+# The form of the warnings and errors in 'kubectl logs': text or json.
+logFormat: text
 podAnnotations: {}
+podLabels: {}
+# Set an ID to null where the cluster assigns it, as OpenShift does.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10099
+  runAsGroup: 10099
+  fsGroup: 10099
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 priorityClassName: ""
-# An existing ServiceAccount for each pod that does not get objectStorage's. SPG99 never calls the Kubernetes API.
+# An existing ServiceAccount for each pod that does not get objectStorage's. Only control pods get a token for the API.
 serviceAccountName: ""
 
 # These objects need the Prometheus Operator.
@@ -142,3 +166,7 @@ recovery:
   existingSecret: ""
   # Options of 'spg99 recover': --replay, --force or --outdated-keys.
   options: []
+  # The next two are for 'helm template' and Argo CD. Raise this number to run the Job again.
+  attempt: 1
+  # Confirms the mode recover where the chart cannot see that the namespace has no platform.
+  platformIsLost: false

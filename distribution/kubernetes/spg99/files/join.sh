@@ -1,6 +1,14 @@
 #!/bin/sh
-# Runs before each node. It joins the platform once, with the token that the Secret spg99-tokens has for this pod.
-token=/run/secrets/spg99/$POD_NAME
+# Runs before each node, and joins the platform unless the node has joined.
+pod=/run/secrets/spg99
+if [ -e "$pod/token" ]; then
+    # Without any revoked certificate, a restart needs no second JVM.
+    [ ! -e "$SPG99_NODE_DATA/pki/ca.crt" ] || [ -s "$pod/revoked" ] || exit 0
+    exec spg99 join --config /etc/spg99/node.conf --pod "$pod"
+fi
+
+# With join.automatic=false, the Secret spg99-tokens has a one-time token for this pod.
+token=$pod/$POD_NAME
 
 # A node that has joined has the CA's certificate. The first control node creates the CA, unless it has a token.
 [ ! -e "$SPG99_NODE_DATA/pki/ca.crt" ] || exit 0

@@ -3,6 +3,56 @@
 {app.kubernetes.io/name: spg99, app.kubernetes.io/component: {{ . }}}
 {{- end }}
 
+{{/* The labels of a pod. The argument has "root", and the chart's own labels in "own", which podLabels cannot replace. */}}
+{{- define "spg99.podLabels" -}}
+{{- range $name, $value := merge (fromYaml .own) .root.Values.podLabels }}
+{{ quote $name }}: {{ quote $value }}
+{{- end }}
+{{- end }}
+
+{{- define "spg99.controlAccount" -}}
+{{ .Values.serviceAccountName | default "spg99-control" }}
+{{- end }}
+
+{{/*
+Kubernetes cannot change a Job, so its name changes with everything that it depends on. Under 'helm template' the
+revision is always 1, and recovery.attempt takes its place.
+*/}}
+{{- define "spg99.job" -}}
+spg99-{{ .Values.recovery.mode }}-{{ .Release.Revision }}-{{ list .Chart.Version .Values | toJson | sha256sum | trunc 8 }}
+{{- end }}
+
+{{/*
+The affinity of a StatefulSet's pods, as JSON. The argument has "set", "needsZone", and the role's value in "more". That
+can only add to the chart's rules, because two Safekeepers on one machine would be lost together.
+*/}}
+{{- define "spg99.affinity" -}}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $preferred := "preferredDuringSchedulingIgnoredDuringExecution" }}
+{{- $zone := "topology.kubernetes.io/zone" }}
+{{- $same := dict "matchLabels" (include "spg99.selector" .set.component | fromYaml) }}
+{{- $all := deepCopy .more }}
+{{- /* A spread constraint compares only the machines and zones that exist, so it could put two Safekeepers into one. */}}
+{{- $apart := $all.podAntiAffinity | default dict }}
+{{- if or .needsZone (eq .set.role "safekeeper") }}
+{{- $term := dict "topologyKey" (ternary $zone "kubernetes.io/hostname" .needsZone) "labelSelector" $same }}
+{{- $_ := set $apart $required (append (get $apart $required | default list) $term) }}
+{{- end }}
+{{- if .needsZone }}
+{{- /* A machine without a zone would pass the anti-affinity. One matching term is enough, so each gets the rule. */}}
+{{- $machines := $all.nodeAffinity | default dict }}
+{{- $terms := dig $required "nodeSelectorTerms" (list dict) $machines }}
+{{- range $terms }}
+{{- $_ := set . "matchExpressions" (append (.matchExpressions | default list) (dict "key" $zone "operator" "Exists")) }}
+{{- end }}
+{{- $_ := set $all "nodeAffinity" (set $machines $required (dict "nodeSelectorTerms" $terms)) }}
+{{- else }}
+{{- $term := dict "weight" 100 "podAffinityTerm" (dict "topologyKey" $zone "labelSelector" $same) }}
+{{- $_ := set $apart $preferred (append (get $apart $preferred | default list) $term) }}
+{{- end }}
+{{- set $all "podAntiAffinity" $apart | toJson }}
+{{- end }}
+
 {{- define "spg99.image" -}}
 {{- with .Values.image -}}
 {{- if .digest -}}
@@ -30,22 +80,16 @@ first group must not match its pods.
 {{- end }}
 
 {{/*
-The fields that all pods have. The argument has "root", the values of the pod's role in "role", and "usesBucket".
+The fields that all pods have. The argument has "root", the values of the pod's role in "role", "usesBucket", and
+optionally the pod's own "account".
 */}}
 {{- define "spg99.pod" -}}
 automountServiceAccountToken: false
 # Kubernetes would otherwise set variables that begin with SPG99_, one for each port of each Service.
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 10099
-  runAsGroup: 10099
-  fsGroup: 10099
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- with and .usesBucket .root.Values.objectStorage.serviceAccountName | default .root.Values.serviceAccountName }}
-serviceAccountName: {{ quote . }}
-{{- end }}
+securityContext: {{ toJson .root.Values.podSecurityContext }}
+{{- $ofBucket := and .usesBucket .root.Values.objectStorage.serviceAccountName }}
+serviceAccountName: {{ coalesce $ofBucket .account .root.Values.serviceAccountName "default" | quote }}
 {{- with .root.Values.priorityClassName }}
 priorityClassName: {{ quote . }}
 {{- end }}

@@ -20,9 +20,13 @@
 {{- fail "recovery.existingSecret is not set: name a Secret with platform.keys and passphrase" }}
 {{- end }}
 
-{{- /* 'helm template' sees no cluster, so it skips the following checks. */}}
+{{- /* 'helm template' sees no cluster, so it cannot make the following checks. */}}
 {{- if eq .Values.recovery.mode "recover" }}
-{{- range (lookup "v1" "PersistentVolumeClaim" .Release.Namespace "").items }}
+{{- $claims := lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}
+{{- if not (or $claims .Values.recovery.platformIsLost) }}
+{{- fail "recovery.mode=recover stops all nodes, and 'helm template' cannot see whether a platform runs here. If the namespace has no claims of a platform, set recovery.platformIsLost=true" }}
+{{- end }}
+{{- range $claims.items }}
 {{- if and (hasPrefix "data-spg99-" .metadata.name) (ne .metadata.name "data-spg99-control-0") }}
 {{- fail (printf "recovery.mode=recover needs a namespace without the volumes of a platform, but %s exists. If two Safekeepers of group 1 have their volumes, the platform needs no recovery. Otherwise use a new namespace" .metadata.name) }}
 {{- end }}

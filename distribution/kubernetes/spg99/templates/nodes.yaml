@@ -2,7 +2,9 @@
 {{- $checksum := include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
 {{- range $set := include "spg99.sets" . | fromJsonArray }}
 {{- $role := get $.Values .role }}
-{{- $pod := dict "root" $ "role" $role "usesBucket" (has .role (list "compute" "pageserver")) }}
+{{- $admits := and $.Values.join.automatic (eq .role "control") }}
+{{- $account := ternary (include "spg99.controlAccount" $) "" $admits }}
+{{- $pod := dict "root" $ "role" $role "usesBucket" (has .role (list "compute" "pageserver")) "account" $account }}
 {{- $selector := include "spg99.selector" .component }}
 {{- $isSafekeeper := eq .role "safekeeper" }}
 {{- $needsZone := and $.Values.zones.required (has .role (list "control" "safekeeper")) }}
@@ -18,16 +20,17 @@ spec:
   # During a recovery, spg99-control-0 would create a new platform in its empty volume.
   replicas: {{ ternary 0 (int .replicas) (eq $.Values.recovery.mode "recover") }}
   podManagementPolicy: Parallel
+  # The StatefulSets roll at the same time and ignore the disruption budgets, so the nodes themselves stop in turn.
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}
   {{- if $isSafekeeper }}
-  # A rollout ignores the disruption budget and could delete a pod while another is down. Delete one pod at a time.
-  updateStrategy: {type: OnDelete}
   ordinals: {start: 1}
   {{- end }}
   selector:
     matchLabels: {{ $selector }}
   template:
     metadata:
-      labels: {{ $selector }}
+      labels:
+        {{- include "spg99.podLabels" (dict "root" $ "own" $selector) | indent 8 }}
       annotations:
         # A node reads its file only when it starts.
         checksum/configuration: {{ $checksum }}
@@ -36,8 +39,8 @@ spec:
         {{- end }}
     spec:
       {{- include "spg99.pod" $pod | nindent 6 }}
-      # A node hands its databases over before it ends.
-      terminationGracePeriodSeconds: 45
+      # A node waits for its turn, and then hands its databases over.
+      terminationGracePeriodSeconds: {{ add $.Values.stopTurnTimeoutSeconds 45 }}
       {{- if not $isSafekeeper }}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -45,28 +48,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: {matchLabels: {{ $selector }}}
       {{- end }}
-      # A spread constraint compares only the machines and zones that exist, so it could put two Safekeepers into one.
-      affinity:
-        {{- if $needsZone }}
-        # A machine without a zone would pass the anti-affinity.
-        nodeAffinity:
-          requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms:
-              - matchExpressions: [{key: topology.kubernetes.io/zone, operator: Exists}]
-        {{- end }}
-        podAntiAffinity:
-          {{- if or $isSafekeeper $needsZone }}
-          requiredDuringSchedulingIgnoredDuringExecution:
-            - topologyKey: {{ ternary "topology.kubernetes.io/zone" "kubernetes.io/hostname" $needsZone }}
-              labelSelector: {matchLabels: {{ $selector }}}
-          {{- end }}
-          {{- if not $needsZone }}
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: topology.kubernetes.io/zone
-                labelSelector: {matchLabels: {{ $selector }}}
-          {{- end }}
+      affinity: {{ include "spg99.affinity" (dict "set" $set "needsZone" $needsZone "more" $role.affinity) }}
       initContainers:
         - name: join
           {{- include "spg99.container" $pod | nindent 10 }}
@@ -87,6 +69,13 @@ spec:
             # From version 1.35 on, Kubernetes copies this label from the machine to the pod. Before that it is empty.
             - name: SPG99_NODE_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
+            - {name: SPG99_STOP_TURN_TIMEOUT, value: {{ int $.Values.stopTurnTimeoutSeconds }}s}
+            - {name: SPG99_LOG_FORMAT, value: {{ $.Values.logFormat }}}
+            # An empty spg99-control-0 must not begin a second platform where the first should be recovered.
+            - {name: SPG99_OBJECT_STORAGE_SHARED, value: "false"}
+            {{- if $admits }}
+            - {name: SPG99_KUBERNETES_ACCOUNT, value: /run/spg99-account}
+            {{- end }}
             {{- if $certificate }}
             - {name: SPG99_TLS_CERTIFICATE, value: /etc/spg99-tls/tls.crt}
             - {name: SPG99_TLS_KEY, value: /etc/spg99-tls/tls.key}
@@ -114,18 +103,39 @@ spec:
             timeoutSeconds: 2
           volumeMounts:
             {{- include "spg99.mounts" $ | nindent 12 }}
+            {{- if $admits }}
+            - {name: account, mountPath: /run/spg99-account}
+            {{- end }}
             {{- if $certificate }}
             - {name: certificate, mountPath: /etc/spg99-tls}
             {{- end }}
       volumes:
         {{- include "spg99.volumes" $ | nindent 8 }}
+        {{- if $.Values.join.automatic }}
+        - name: tokens
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, audience: spg99-join, expirationSeconds: 600}
+              - configMap: {name: spg99-ca}
+        {{- else }}
         # create-tokens.sh creates this Secret.
         - {name: tokens, secret: {secretName: spg99-tokens, optional: true}}
+        {{- end }}
+        {{- if $admits }}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 3600}
+              - configMap: {name: kube-root-ca.crt}
+              - downwardAPI: {items: [{path: namespace, fieldRef: {apiVersion: v1, fieldPath: metadata.namespace}}]}
+        {{- end }}
         {{- with $certificate }}
         - {name: certificate, secret: {secretName: {{ quote . }}}}
         {{- end }}
   volumeClaimTemplates:
-    - metadata: {name: data}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
       spec:
         {{- include "spg99.claim" $role.volume | nindent 8 }}
 {{- if $.Values.disruptionBudgets }}

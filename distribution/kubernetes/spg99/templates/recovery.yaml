@@ -16,15 +16,15 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # Kubernetes cannot change a Job, so each 'helm upgrade' replaces it with a new one.
-  name: spg99-{{ .Values.recovery.mode }}-{{ .Release.Revision }}
+  name: {{ include "spg99.job" . }}
   labels: {app.kubernetes.io/name: spg99-recovery}
 spec:
   # The operator must read the report before another attempt.
   backoffLimit: 0
   template:
     metadata:
-      labels: {app.kubernetes.io/name: spg99-recovery}
+      labels:
+        {{- include "spg99.podLabels" (dict "root" . "own" "app.kubernetes.io/name: spg99-recovery") | indent 8 }}
       {{- with .Values.podAnnotations }}
       annotations:
         {{- range $name, $value := . }}
@@ -34,6 +34,9 @@ spec:
     spec:
       {{- include "spg99.pod" $pod | nindent 6 }}
       restartPolicy: Never
+      {{- with .Values.control.affinity.nodeAffinity }}
+      affinity: {nodeAffinity: {{ toJson . }}}
+      {{- end }}
       containers:
         - name: recover
           {{- include "spg99.container" $pod | nindent 10 }}

@@ -351,7 +351,8 @@ class ChartIT {
                 part(after, "spg99-control-2", "/spec/volumes").findValuesAsText("claimName"));
         assertEquals(before.get("persistentvolumeclaims"), identities(namespace, "persistentvolumeclaims"));
 
-        // A Safekeeper keeps running. If its container restarts, it reads the new file with its former variables.
+        // A Safekeeper keeps running until the one after it is ready. If its container restarts, it reads the new file
+        // with its former variables.
         JsonNode safekeeper = Objects.requireNonNull(after.get("spg99-safekeeper-2"));
         assertEquals(part(pods, "spg99-safekeeper-2", "/metadata/uid"), safekeeper.at("/metadata/uid"));
         assertFalse(safekeeper.path("metadata").has("deletionTimestamp"));

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Works out the variables and the files that a kubelet gives to a container of a pod. */
+/** Works out the variables that a kubelet gives to a container of a pod. */
 record ContainerEnvironment(ControlPlane plane, JsonNode pod) {
 
     private static final Pattern REFERENCE = Pattern.compile("\\$\\((\\w+)\\)");
@@ -39,19 +39,6 @@ record ContainerEnvironment(ControlPlane plane, JsonNode pod) {
         return label.matches()
                 ? pod.at("/metadata/labels").path(label.group(1)).asText()
                 : pod.requiredAt("/" + path.replace('.', '/')).asText();
-    }
-
-    /** Returns the files of a ConfigMap's or a Secret's volume, and none for other volumes. */
-    Map<String, String> files(JsonNode volume) {
-        if (volume.has("secret")) {
-            return data(
-                    "secrets",
-                    volume.at("/secret/secretName").asText(),
-                    volume.at("/secret/optional").asBoolean());
-        }
-        return volume.has("configMap")
-                ? data("configmaps", volume.at("/configMap/name").asText(), false)
-                : Map.of();
     }
 
     Map<String, String> data(String kind, String name, boolean optional) {

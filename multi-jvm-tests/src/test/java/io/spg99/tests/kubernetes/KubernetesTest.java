@@ -105,6 +105,66 @@ class KubernetesTest {
     }
 
     @Test
+    void theOutputIsTheSameEachTime_andNamesNothingThatAPodWrites() throws Exception {
+        String check = "recovery.mode=check,recovery.existingSecret=keys";
+        Map<String, JsonNode> objects = workstation.render(BUCKET, check);
+        assertEquals(objects, workstation.render(BUCKET, check));
+        assertFalse(part(objects, "ConfigMap/spg99-ca", "").has("data"));
+        assertEquals(
+                "PersistentVolumeClaim",
+                part(objects, "StatefulSet/spg99-control", "/spec/volumeClaimTemplates/0/kind")
+                        .asText());
+        for (String change : List.of("recovery.attempt=2", "image.tag=2.0.0")) {
+            assertEquals(
+                    List.of("Job"),
+                    workstation.render(BUCKET, check, change).keySet().stream()
+                            .filter(key -> !objects.containsKey(key))
+                            .map(key -> key.split("/", 2)[0])
+                            .toList());
+        }
+    }
+
+    @Test
+    void onlyAControlPodGetsATokenForKubernetes() throws Exception {
+        workstation
+                .render(BUCKET)
+                .forEach((key, object) -> assertEquals(
+                        key.equals("StatefulSet/spg99-control"),
+                        object.findValues("serviceAccountToken").stream().anyMatch(token -> !token.has("audience")),
+                        key));
+        Map<String, JsonNode> manual = workstation.render(BUCKET, "join.automatic=false");
+        assertFalse(manual.toString().contains("serviceAccountToken") || manual.containsKey("Role/spg99-control"));
+    }
+
+    @Test
+    void labelsAndAffinityAddToThoseOfTheChart() throws Exception {
+        String affinity = "safekeeper.affinity=" + Workstation.JSON.readTree("""
+     {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution":
+        {"nodeSelectorTerms": [{"matchExpressions": [{"key": "disk", "operator": "Exists"}]}]}},
+      "podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "rack"}]}}
+     """);
+        String text = workstation
+                .helm(
+                        "db",
+                        "template --show-only templates/nodes.yaml --set-json " + affinity,
+                        BUCKET,
+                        "zones.required=true,podSecurityContext.runAsUser=null",
+                        "podLabels.team=data,podLabels.app\\.kubernetes\\.io/name=other")
+                .success();
+        JsonNode pod = part(Workstation.objects(text), "StatefulSet/spg99-safekeeper", "/spec/template");
+
+        assertEquals(
+                List.of("disk", ControlPlane.ZONE), pod.at("/spec/affinity").findValuesAsText("key"));
+        assertEquals(
+                List.of("rack", ControlPlane.ZONE), pod.at("/spec/affinity").findValuesAsText("topologyKey"));
+        assertEquals("data", pod.at("/metadata/labels/team").asText());
+        assertEquals(
+                "spg99",
+                pod.at("/metadata/labels").path("app.kubernetes.io/name").asText());
+        assertFalse(pod.at("/spec/securityContext").has("runAsUser"));
+    }
+
+    @Test
     void aZoneInTheValuesReplacesThatOfThePodsLabel() throws Exception {
         Map<String, JsonNode> objects = workstation.render(BUCKET, "zones.ofPods.spg99-compute-1=eu-1b");
         String script = part(objects, "ConfigMap/spg99-node", "/data/start.sh").asText();
@@ -139,6 +199,7 @@ class KubernetesTest {
             compute.volume.size=10GB    | /compute/volume/size
             gateway.public=example.com  | /gateway/public
             recovery.mode=recover       | recovery.existingSecret is not set
+            recovery.mode=recover,recovery.existingSecret=keys | set recovery.platformIsLost=true
             """)
     void aWrongValueIsRefusedByItsName(String value, String cause) throws Exception {
         workstation.helm("db", "template", BUCKET, value).assertRefusal(cause);

@@ -146,8 +146,12 @@ final class Workstation {
 
     /** Returns the objects that the chart renders, by keys such as {@code StatefulSet/spg99-control}. */
     Map<String, JsonNode> render(String... values) throws IOException, InterruptedException {
+        return objects(helm("db", "template", values).success());
+    }
+
+    static Map<String, JsonNode> objects(String rendered) {
         Map<String, JsonNode> objects = new TreeMap<>();
-        for (Object document : new Yaml().loadAll(helm("db", "template", values).success())) {
+        for (Object document : new Yaml().loadAll(rendered)) {
             if (document != null) {
                 JsonNode object = JSON.valueToTree(document);
                 objects.put(object.path("kind").asText() + "/" + name(object), object);

@@ -1,0 +1,160 @@
+package io.spg99.tests.deployment;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.InstalledTools;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Follows docs/operations/docker.md with a real Docker. All clients are outside the container. */
+@Slow
+class DockerIT {
+
+    /** It needs escaping in a URI and in a password file. */
+    private static final String PASSWORD = "p@ss:w/rd 100%";
+
+    private static final String LOGIN =
+            "export POSTGRES_PASSWORD='%1$s' PGPASSWORD='%1$s' PGHOST=127.0.0.1 PGUSER=postgres PGDATABASE=app PGSSLMODE=disable\n"
+                    .formatted(PASSWORD);
+
+    private static Lab lab;
+    private static Machine laptop;
+
+    @BeforeAll
+    static void loadImage() throws IOException {
+        lab = Lab.open();
+        lab.share(Packages.image(), "image.tar.gz");
+        lab.share(Lab.RESOURCES.resolve("clients"), "clients");
+        laptop = lab.boot("laptop", 1, "laptop");
+        laptop.await("docker info");
+        laptop.run("docker load --input /share/image.tar.gz");
+    }
+
+    @AfterAll
+    static void closeLab() throws IOException {
+        if (lab != null) {
+            lab.close();
+        }
+    }
+
+    private static String run(String script) throws IOException {
+        return laptop.run(LOGIN + script);
+    }
+
+    private static void assertHas(String expected, String output) {
+        assertTrue(output.contains(expected), output);
+    }
+
+    @Test
+    void composeGivesADatabaseThatIsFilledOnceAndKeptOverARestart() throws IOException {
+        lab.share(Packages.DISTRIBUTION.resolveSibling("compose.yaml"), "compose.yaml");
+        run("""
+                mkdir init
+                cp /share/compose.yaml .
+                echo 'services: {db: {volumes: ["./init:/docker-entrypoint-initdb.d"]}}' >compose.override.yaml
+                echo 'CREATE TABLE step (n serial, name text)' >init/1.sql
+                echo "INSERT INTO step (name) VALUES ('gzip')" | gzip >init/2.sql.gz
+                cat >init/3.sh <<'END'
+                psql -v ON_ERROR_STOP=1 --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" -c "CREATE DATABASE other"
+                # The published port is still closed.
+                pg_isready --port 5432 || psql -c "INSERT INTO step (name) VALUES ('closed')"
+                END
+                docker compose up --wait || { docker compose logs; false; }
+                """);
+        String steps = "psql -Atc \"SELECT string_agg(name, ' ' ORDER BY n) FROM step\"";
+        assertEquals("gzip closed", run(steps));
+        assertEquals(
+                "postgres",
+                run("psql other -Atc 'SELECT datdba::regrole FROM pg_database WHERE datname = current_database()'"));
+        assertHas("password authentication failed", laptop.refusal(LOGIN + "PGPASSWORD=wrong psql -c ''"));
+        assertEquals("1", run("docker compose exec -T db psql -U postgres app -Atc 'SELECT 1'"));
+        assertEquals(
+                "2", run("unset PGPASSWORD; psql \"$(docker compose exec -T db spg99 dsn demo/app)\" -Atc 'SELECT 2'"));
+        assertThePrintedAddressesWork(run("docker compose logs --no-log-prefix"));
+        assertDjangoRunsItsTests();
+        assertOrphansAreReaped();
+
+        run("psql -c \"INSERT INTO step (name) VALUES ('kept')\"; docker compose down; docker compose up --wait");
+        assertEquals("gzip closed kept", run(steps));
+        run("docker compose down --volumes");
+    }
+
+    private static void assertThePrintedAddressesWork(String log) throws IOException {
+        assertHas("without TLS, so others on the network", log);
+        assertFalse(log.contains("p@ss") || log.contains("p%40ss") || log.contains("sslrootcert"), log);
+        assertHas("psql \"postgres://postgres:PASSWORD@127.0.0.1:5432/app?sslmode=require\"", log);
+        assertHas("<title>", run("curl -fsS http://127.0.0.1:8080/"));
+        assertHas("BEGIN CERTIFICATE", run("curl -fsS http://127.0.0.1:8080/v2/ca.crt"));
+        // The other ports have no TLS, so they stay on the container's loopback address.
+        assertEquals(":5432 :8080", run("""
+                nsenter --net --target "$(docker inspect --format '{{.State.Pid}}' "$(docker compose ps --quiet)")" ss -Hltn |
+                    awk '$4 !~ /127\\.0\\.0\\./ { print $4 }' | grep -o ':[0-9]*$' | sort | paste -sd ' '
+                """));
+    }
+
+    private static void assertDjangoRunsItsTests() throws IOException {
+        assertHas("Ran 3 tests", run("""
+                python3 -m django startproject mysite
+                cd mysite
+                grep -v sslmode /share/clients/python/django_project/database.py >>mysite/settings.py
+                cp /share/clients/python/django_project/tests.py .
+                PGPORT=5432 python3 manage.py test --parallel 2 --noinput
+                """));
+    }
+
+    private static void assertOrphansAreReaped() throws IOException {
+        String orphan = run("docker compose exec -T db sh -c 'sleep 1 >/dev/null 2>&1 & echo $!'");
+        laptop.await(LOGIN + "docker compose exec -T db sh -c 'test ! -e /proc/%s'".formatted(orphan));
+    }
+
+    @Test
+    void testcontainersTakesTheImageForPostgres() throws IOException {
+        Path libraries = InstalledTools.directory("clients/testcontainers/lib");
+        assumeTrue(Files.isDirectory(libraries), "Testcontainers is not installed: run .ci/install");
+        lab.share(libraries, "testcontainers");
+        lab.share(Path.of(System.getProperty("java.home")), "jdk");
+
+        // Its checks and its cleaner would need images from a registry.
+        assertHas("connected as test to test", laptop.run("""
+                export TESTCONTAINERS_RYUK_DISABLED=true TESTCONTAINERS_CHECKS_DISABLE=true
+                /share/jdk/bin/java -XX:TieredStopAtLevel=1 -cp '/share/testcontainers/*' /share/clients/testcontainers/Example.java
+                """));
+    }
+
+    @Test
+    void aFailedScriptEndsTheContainer_andTheNextStartBeginsAgain() throws IOException {
+        assertHas(
+                "POSTGRES_PASSWORD is not set",
+                laptop.refusal("docker run --rm -e POSTGRES_HOST_AUTH_METHOD=trust spg99"));
+        // The user's ID is in no file of the image, as when a pod's is changed.
+        String failure = laptop.refusal("""
+                mkdir -m 777 failing data
+                printf secret >failing/password
+                echo 'CREATE TABLE item (id int); SELECT mistake' >failing/1.sql
+                docker run --name again --user 4242 -p 15432:5432 -e POSTGRES_USER=shop \\
+                    -e POSTGRES_PASSWORD_FILE=/docker-entrypoint-initdb.d/password \\
+                    -v "$PWD/failing:/docker-entrypoint-initdb.d" -v "$PWD/data:/var/lib/spg99" spg99
+                """);
+        assertHas("column \"mistake\" does not exist", failure);
+
+        laptop.run("sed -i s/mistake/1/ failing/1.sql; docker start again");
+        laptop.await(
+                "test \"$(docker inspect --format '{{.State.Health.Status}}' again)\" = healthy || { docker logs again; false; }");
+        String query = "psql 'postgres://shop:secret@127.0.0.1:15432/shop?sslmode=%s' -Atc 'SELECT count(*) FROM item'";
+        assertEquals("0", laptop.run(query.formatted("require")));
+        assertHas("encrypted connections only", laptop.refusal(query.formatted("disable")));
+        assertEquals(
+                Packages.version(),
+                laptop.run(
+                        "docker inspect --format '{{index .Config.Labels \"org.opencontainers.image.version\"}}' again"));
+        assertEquals("143", laptop.run("docker stop -t 60 again >/dev/null; docker wait again"));
+    }
+}

@@ -1,0 +1,103 @@
+package io.spg99.tests.deployment;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.file.Prepared;
+import io.spg99.tests.InstalledTools;
+import io.spg99.tests.Limits;
+import io.spg99.tests.process.InstalledPackage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+
+/** This build's packages, and container images that are made of them. */
+final class Packages {
+
+    static final Path DISTRIBUTION =
+            Path.of("..", "distribution").toAbsolutePath().normalize();
+
+    /** The tag of the previous release's image. */
+    static final String PREVIOUS = "0.0.0-previous";
+
+    /** An image's build includes a run of the platform. */
+    private static final Duration BUILD_LIMIT = Limits.HANG.multipliedBy(3);
+
+    private Packages() {}
+
+    static Path made(String ending) throws IOException {
+        Optional<Path> made = InstalledPackage.made(ending);
+        assumeTrue(made.isPresent(), "no packages were made: they need GNU tar");
+        return made.orElseThrow();
+    }
+
+    static String version() throws IOException {
+        return String.valueOf(made(".tar.gz").getFileName()).replaceFirst("spg99-(.*?)(-image-.*)?\\.tar\\.gz", "$1");
+    }
+
+    static Path archive() throws IOException {
+        return made(".tar.gz").resolveSibling("spg99-" + version() + ".tar.gz");
+    }
+
+    /** Builds the image once for all tests of a build. */
+    static synchronized Path image() throws IOException {
+        Path place = Prepared.directory("container").orElseThrow();
+        Path image = place.resolve(Files.getLastModifiedTime(archive()).toMillis() + ".tar.gz");
+        if (Files.notExists(image)) {
+            FileTree.delete(place);
+            build(image, """
+                    ln -s "$ARCHIVE" .
+                    sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z .
+                    """);
+        }
+        return image;
+    }
+
+    /**
+     * Builds the previous release's image from its own scripts and jars. Only its command-line client is that of this
+     * build, because {@code .ci/install} builds no other.
+     */
+    static synchronized Path previousImage() throws IOException {
+        assumeTrue(Files.isDirectory(previousSources()), "the previous release is missing: run .ci/install");
+        Path image = Prepared.directory("previous-container")
+                .orElseThrow()
+                .resolve(Files.getLastModifiedTime(previousSources()).toMillis() + ".tar.gz");
+        if (Files.notExists(image)) {
+            build(image, """
+                    mkdir spg99
+                    tar -xzf "$ARCHIVE" -C spg99 --strip-components=1 --wildcards '*/client/*'
+                    cp -R "$RELEASES/previous/lib" "$RELEASES/previous-sources/spg99" spg99
+                    echo %1$s >spg99/RELEASE
+                    tar -c --mode=go=rX spg99 | gzip --fast >spg99-%1$s.tar.gz
+                    sh "$RELEASES/previous-sources/distribution/image/build.sh" %1$s 2026-01-01T00:00:00Z "$PWD"
+                    """.formatted(PREVIOUS));
+        }
+        return image;
+    }
+
+    /** Has the launcher and the directory {@code distribution} of the previous release. */
+    static Path previousSources() {
+        return InstalledTools.directory("releases/previous-sources");
+    }
+
+    private static void build(Path image, String script) throws IOException {
+        Path work = Files.createDirectories(image.resolveSibling("work"));
+        ProcessBuilder builder =
+                new ProcessBuilder("sh", "-ec", script + "mv ./*-image-*.tar.gz \"$0\"", image.toString());
+        builder.environment()
+                .putAll(Map.of(
+                        "JAVA_HOME", System.getProperty("java.home"),
+                        "ARCHIVE", archive().toString(),
+                        "VERSION", version(),
+                        "DISTRIBUTION", DISTRIBUTION.toString(),
+                        "RELEASES", InstalledTools.directory("releases").toString()));
+        try {
+            Command.start(builder.directory(work.toFile())).output(BUILD_LIMIT);
+        } finally {
+            FileTree.delete(work);
+        }
+    }
+}

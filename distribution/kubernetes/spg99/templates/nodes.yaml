@@ -34,6 +34,7 @@ spec:
       annotations:
         # A node reads its file only when it starts.
         checksum/configuration: {{ $checksum }}
+        kubectl.kubernetes.io/default-container: spg99
         {{- range $name, $value := $.Values.podAnnotations }}
         {{ quote $name }}: {{ quote $value }}
         {{- end }}
@@ -91,6 +92,7 @@ spec:
           startupProbe:
             httpGet: {path: /health, port: status}
             periodSeconds: 2
+            timeoutSeconds: 5
             failureThreshold: 150
           livenessProbe:
             httpGet: {path: /health, port: status}

@@ -296,7 +296,7 @@ class ChartPodsIT {
                 """);
         operator.await(
                 shell
-                        + "spg99 db get demo/app -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); assert d[\"archived_lsn\"] == d[\"wal_lsn\"] and d[\"archive_lag_seconds\"] == 0'");
+                        + "spg99 db show demo/app -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); assert d[\"archived_lsn\"] == d[\"wal_lsn\"] and d[\"archive_lag_seconds\"] == 0'");
         operator.await(shell
                 + "spg99 recover --check --keys platform.keys --passphrase-file passphrase | grep '^demo/app .* ok$'");
         return operator.run(shell + "spg99 dsn demo/app; kill -KILL $(cat dev.pid)")

@@ -1894,6 +1894,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME 4222
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL 4223
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME 4224
+#define F_PG_DATABASE_COLLATION_ACTUAL_VERSION 6249
 
 extern bool TransactionIdPrecedes(TransactionId earlier, TransactionId later);
 

@@ -42,6 +42,16 @@ size(const Function *function, FunctionCallInfo call, const Sibling *sibling)
     return (Datum) sibling->bytes;
 }
 
+/* The sibling's row has no version either, so no tool takes its collation for outdated. */
+static Datum
+collation_version(const Function *function, FunctionCallInfo call, const Sibling *sibling)
+{
+    (void) function;
+    (void) sibling;
+    call->isnull = true;
+    return 0;
+}
+
 static Datum
 terminate(const Function *function, FunctionCallInfo call, const Sibling *sibling)
 {
@@ -81,6 +91,7 @@ privilege(const Function *function, FunctionCallInfo call, const Sibling *siblin
 
 static Function functions[] = {{F_PG_DATABASE_SIZE_OID, size, NO_ROLE, AS_OID, NULL},
                                {F_PG_DATABASE_SIZE_NAME, size, NO_ROLE, AS_NAME, NULL},
+                               {F_PG_DATABASE_COLLATION_ACTUAL_VERSION, collation_version, NO_ROLE, AS_OID, NULL},
                                {F_PG_TERMINATE_BACKEND, terminate, NO_ROLE, AS_OID, NULL},
                                {F_HAS_DATABASE_PRIVILEGE_OID_TEXT, privilege, NO_ROLE, AS_OID, NULL},
                                {F_HAS_DATABASE_PRIVILEGE_TEXT_TEXT, privilege, NO_ROLE, AS_TEXT, NULL},

@@ -149,8 +149,10 @@ offer_roles(Fields *request, const Node *statement)
 static void
 refuse_own_database(const Node *statement, const char *database)
 {
-    if (get_database_oid(database, true) != MyDatabaseId)
+    if (statement->type == T_CreatedbStmt || get_database_oid(database, true) != MyDatabaseId)
         return;
+    if (!object_ownercheck(DatabaseRelationId, MyDatabaseId, GetUserId()))
+        fail(ERRCODE_INSUFFICIENT_PRIVILEGE, psprintf("must be owner of database %s", database), NULL);
     if (statement->type == T_DropdbStmt)
         fail(ERRCODE_OBJECT_IN_USE, "cannot drop the currently open database",
              "Connect to another database of the tenant, such as \"postgres\".");

@@ -5,8 +5,11 @@ import java.util.List;
 /** {@code spg99 tenant …}. Only {@code credentials} prints passwords, so that they stay out of logs. */
 final class TenantCommands {
 
+    private static final String LOCALE = "locale";
+    private static final String LOCALE_OPTION = "--locale";
+
     /** The fields that are known to hold no password. A newer server may send it in further ones. */
-    private static final List<String> SHOWN = List.of("id", "name", "pg_user", "state", "created_at");
+    private static final List<String> SHOWN = List.of("id", "name", "pg_user", "state", "created_at", LOCALE);
 
     private TenantCommands() {}
 
@@ -19,7 +22,15 @@ final class TenantCommands {
                                 "TENANT",
                                 "Create a tenant, which owns databases and has a user and password.",
                                 TenantCommands::create)
-                        .examples("acme"),
+                        .option(LOCALE_OPTION + " LOCALE", "The sort order of its new databases, such as en-US.")
+                        .examples("acme", "acme --locale en-US"),
+                Command.of(
+                                "tenant set",
+                                "TENANT",
+                                "Change the sort order of a tenant's new databases.",
+                                TenantCommands::set)
+                        .option(LOCALE_OPTION + " LOCALE", "A locale such as en-US, or default.")
+                        .examples("acme --locale en-US"),
                 Command.of(
                                 "tenant show",
                                 "TENANT",
@@ -61,10 +72,16 @@ final class TenantCommands {
 
     private static void create(Call call) {
         String name = call.argument(0);
-        Json made = call.api().post("/v2/tenants", Json.object().with("name", name));
+        Json body = Json.object().with("name", name);
+        call.value(LOCALE_OPTION).ifPresent(locale -> body.with(LOCALE, locale));
+        Json made = call.api().post("/v2/tenants", body);
         call.printOne(withoutSecrets(made));
         call.say("'spg99 tenant credentials %s' shows its password. 'spg99 db create %s/DB' creates a database."
                 .formatted(name, name));
+    }
+
+    private static void set(Call call) {
+        call.printOne(call.api().call("PATCH", path(call), Json.object().with(LOCALE, call.required(LOCALE_OPTION))));
     }
 
     private static void delete(Call call) {

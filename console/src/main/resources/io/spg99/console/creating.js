@@ -31,7 +31,7 @@ export async function askToCreate() {
       >
       <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>
       <label
-        >${t('locale')}<input name="locale" list="locales" placeholder="C.UTF-8" autocomplete="off" spellcheck="false" />
+        >${t('locale')}<input name="locale" list="locales"  autocomplete="off" spellcheck="false" />
         <small>${t('new_locale_hint')}</small></label
       >
       <datalist id="locales">${LOCALES.map((locale) => html`<option value=${locale}></option>`)}</datalist>`,

@@ -114,7 +114,15 @@ public enum DatabaseSetting {
             INHERITED,
             FIXED,
             FOR_BRANCH_KEYS,
-            new OldestFormat(7));
+            new OldestFormat(7)),
+    LC_CTYPE(
+            new ValueType.Choice(List.of(SortOrder.CODE_POINTS, "C")),
+            SortOrder.CODE_POINTS,
+            "With C, only ASCII letters count as letters. It is fixed at creation.",
+            INHERITED,
+            FIXED,
+            FOR_BRANCH_KEYS,
+            new OldestFormat(8));
 
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";

@@ -37,6 +37,9 @@ final class LocaleNames {
             saq sat sbp scn seh ses shi shn smn syr szl teo tok twq tyv tzm vai vec vmw vun wae xnr xog yav yrl yue
             zgh""");
 
+    /** Regions that ICU or the C library has beside the countries of ISO 3166. */
+    private static final List<String> OTHER_REGIONS = words("AN CS DG EA EU IC XK YU");
+
     /** The modifiers that have an equivalent in a tag, or that do not affect the order. */
     private static final Map<String, String> MODIFIERS = Map.of(
             "euro", "",
@@ -115,7 +118,7 @@ final class LocaleNames {
                 .ifPresent(script -> tag.append('-')
                         .append(Character.toUpperCase(script.charAt(0)))
                         .append(script.substring(1)));
-        take(rest, "[a-z]{2}|[0-9]{3}").ifPresent(region -> tag.append('-').append(region.toUpperCase(Locale.ROOT)));
+        take(rest, "[a-z]{2}|[0-9]{3}").ifPresent(region -> tag.append('-').append(region(region)));
         Map<String, String> options = new TreeMap<>();
         take(rest, "posix").ifPresent(variant -> options.put("va", variant));
         if (take(rest, "u").isPresent()) {
@@ -153,6 +156,18 @@ final class LocaleNames {
                 .map(Locale::getLanguage)
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException("the language \"" + word + "\" is unknown"));
+    }
+
+    /** ICU would ignore an unknown region, and with it the user's mistake. */
+    private static String region(String word) {
+        String code = word.toUpperCase(Locale.ROOT);
+        if (code.length() == 2
+                && !OTHER_REGIONS.contains(code)
+                && !List.of(Locale.getISOCountries()).contains(code)) {
+            throw new IllegalArgumentException("the region \"" + code + "\" is unknown"
+                    + (code.equals("UK") ? "; the United Kingdom has GB" : ""));
+        }
+        return code;
     }
 
     private static Optional<String> countryNamed(String name) {

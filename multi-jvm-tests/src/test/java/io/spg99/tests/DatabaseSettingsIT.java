@@ -53,6 +53,7 @@ class DatabaseSettingsIT {
             case HISTORY_RETENTION -> "7d";
             case EXPIRES_AT -> "2099-01-01T00:00:00Z";
             case LOCALE -> "de-DE";
+            case LC_CTYPE -> "C";
         };
     }
 

@@ -91,6 +91,50 @@ class SortedTextIT {
         assertSorted("sorted", restoreTable("sorted", "word", filled));
     }
 
+    @Test
+    void givenNoLocaleInTheRequest_whenADatabaseIsCreated_thenItHasTheTenantsOrElseThatOfTheSession() throws Exception {
+        try (OwnTenant tenant = OwnTenant.create(dev)) {
+            tenant.put("production", "{\"locale\":\"en-US\"}");
+            tenant.execute("production", "CREATE DATABASE of_session");
+            cli.run("tenant", "set", tenant.name(), "--locale", "de_DE.UTF-8").good();
+            tenant.put("of_api", "{}");
+            tenant.execute("postgres", "CREATE DATABASE of_sql", "CREATE DATABASE named LOCALE 'C.UTF-8'");
+            assertEquals(
+                    "de-DE",
+                    dev.api()
+                            .get("/v2/tenants/" + tenant.name())
+                            .body()
+                            .path("locale")
+                            .asText());
+            cli.run("tenant", "set", tenant.name(), "--locale", "default").good();
+            tenant.put("later", "{}");
+
+            assertEquals(
+                    "later C.UTF-8,named C.UTF-8,of_api de-DE,of_session en-US,of_sql de-DE",
+                    tenant.query(
+                            "app",
+                            "SELECT concat_ws(' ', datname, datlocale, pg_database_collation_actual_version(oid)) FROM pg_database WHERE datname ~ '^(of_|named|later)' ORDER BY 1"));
+            assertEquals("t", tenant.query("of_sql", "SELECT 'apple' < 'Zebra'"));
+        }
+    }
+
+    @Test
+    void givenTheCtypeC_whenTheDatabaseSleepsAndIsCopied_thenOnlyAsciiLettersAreLetters() throws Exception {
+        String locale =
+                "SELECT concat_ws(' ', datcollate, datctype, upper('aé')) FROM pg_database WHERE datname = '%s'";
+        try (OwnTenant tenant = OwnTenant.create(dev)) {
+            tenant.execute("app", "CREATE DATABASE chat ENCODING 'UTF8' LOCALE 'C' TEMPLATE template0");
+            assertEquals("C C Aé", tenant.query("chat", locale.formatted("chat")));
+            dev.api().stop(tenant.name(), "chat");
+            tenant.execute("app", "CREATE DATABASE copy TEMPLATE chat");
+
+            assertEquals("C C Aé", tenant.query("copy", locale.formatted("copy")));
+            assertEquals("C C AÉ", tenant.query("app", locale.formatted("chat")));
+            assertEquals("C C.UTF-8 Aé", tenant.query("chat", locale.formatted("app")));
+            tenant.refused("22023", "app", "CREATE DATABASE other TEMPLATE app LC_CTYPE 'C'");
+        }
+    }
+
     /** Returns the name of the restored table. */
     private String restoreTable(String database, String table, String at) {
         String restores = databases.path(database) + "/table-restores";

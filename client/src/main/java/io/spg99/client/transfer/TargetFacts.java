@@ -83,7 +83,9 @@ public final class TargetFacts {
                         "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
                         ::contains,
                 name -> hasLocale(target, name),
-                Sql.text(target, "SELECT datlocale FROM pg_database WHERE datname = current_database()"));
+                Sql.text(
+                        target,
+                        "SELECT coalesce(datlocale, 'C.UTF-8') FROM pg_database WHERE datname = current_database()"));
     }
 
     private static boolean hasLocale(Connection target, String name) {

@@ -27,7 +27,7 @@ import java.util.OptionalInt;
  * @param tenant       the name of the database's tenant, for the log; a message from an earlier release has none
  * @param logical      whether the server has logical replication
  * @param limits       the limits with which the server starts; a message from an earlier release has none
- * @param locale       the ICU locale of the database's default collation; empty if it sorts by code point
+ * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
  */
 public record GenerationSpec(
         String databaseId,

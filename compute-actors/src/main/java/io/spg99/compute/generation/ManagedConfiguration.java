@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.ServerLocale;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
 import java.io.IOException;
@@ -145,7 +146,7 @@ final class ManagedConfiguration {
                 List<String> changes = new ArrayList<>(LockoutSettings.resets(connection, currentName, roleName));
                 changes.addAll(roleChanges(role, quote(roleName), owner));
                 if (role == Found.MISSING && owner.isEmpty() && locale.isPresent()) {
-                    changes.addAll(localeChanges(locale.get()));
+                    changes.addAll(localeChanges(ServerLocale.parse(locale)));
                 }
                 if (!currentName.equals(databaseName)) {
                     changes.add(TenantDatabase.rename(databaseName));
@@ -184,9 +185,13 @@ final class ManagedConfiguration {
      * A session keeps the collation that it found at its login, and an index the one that it was built with. So these
      * statements run only in the transaction that creates the owner role, before which neither can exist.
      */
-    private static List<String> localeChanges(String locale) {
+    private static List<String> localeChanges(ServerLocale locale) {
         return List.of(
-                TenantDatabase.update("datlocprovider = 'i', datlocale = " + TenantDatabase.literal(locale)),
+                TenantDatabase.update("datlocprovider = '%s', datlocale = %s, datctype = '%s'"
+                        .formatted(
+                                locale.provider(),
+                                locale.ofProvider().map(TenantDatabase::literal).orElse("NULL"),
+                                locale.ctype())),
                 TenantDatabase.REFRESH_COLLATION);
     }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.compute.sibling.SiblingAnswer.Message;
 import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
+import io.spg99.storage.agent.ServerLocale;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -99,10 +100,12 @@ final class RequestCodec {
     }
 
     private static void describe(ObjectNode row, Sibling sibling, int oid) {
+        ServerLocale locale = ServerLocale.parse(sibling.icuLocale());
         row.put("oid", oid)
                 .put("datname", sibling.name())
-                .put("datlocprovider", sibling.icuLocale().isPresent() ? "i" : "b")
-                .put("datlocale", sibling.icuLocale().orElse("C.UTF-8"))
+                .put("datlocprovider", locale.provider())
+                .put("datctype", locale.ctype())
+                .put("datlocale", locale.ofProvider().orElse(null))
                 .put("datistemplate", sibling.template())
                 .put("datallowconn", sibling.allowsConnections())
                 .put("dathasloginevt", false)

@@ -86,6 +86,7 @@ final class Migrations {
                     statement.execute(script("tenant-tally.sql"));
                     statement.execute(script("shared-roles.sql"));
                     statement.execute(script("role-shares.sql"));
+                    statement.execute(script("tenant-locales.sql"));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");

@@ -14,8 +14,10 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 
 /** Tenants and their credentials. */
 public final class Tenants {
@@ -101,6 +103,27 @@ public final class Tenants {
                 row.getString("pg_user"),
                 row.getBoolean("deleting"),
                 row.getTimestamp("created_at").toInstant());
+    }
+
+    /** Returns the locale of new databases, by the ID of each of these tenants that has one. */
+    public CompletionStage<Map<String, String>> locales(List<String> tenantIds) {
+        String select = "SELECT tenant_id, locale FROM catalog.tenant_locale WHERE tenant_id = ANY (?)";
+        return sql.transaction(connection -> Queries.map(connection, select, row -> row.getString(2), tenantIds));
+    }
+
+    /** @param locale empty to leave the choice to the platform again */
+    public CompletionStage<Done> setLocale(String tenantId, Optional<String> locale) {
+        return sql.change(connection -> {
+            lock(connection, tenantId);
+            update(connection, "DELETE FROM catalog.tenant_locale WHERE tenant_id = ?", tenantId);
+            if (locale.isPresent()) {
+                update(
+                        connection,
+                        "INSERT INTO catalog.tenant_locale SELECT id, ? FROM catalog.tenant WHERE id = ?",
+                        locale,
+                        tenantId);
+            }
+        });
     }
 
     /** Empty if there is no such tenant. */

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.gateway.wire.Protocol;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
+import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.ConnectionLines;
@@ -14,16 +15,20 @@ import io.spg99.lifecycle.operation.KeyedSerializer;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
+import io.spg99.settings.DatabaseSetting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpMethods;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Tenants and their credentials. */
 final class TenantRoutes {
+
+    private static final String LOCALE = DatabaseSetting.LOCALE.field();
 
     private final Catalog catalog;
     private final DatabaseOperations operations;
@@ -43,10 +48,13 @@ final class TenantRoutes {
                 Route.post("/v2/tenants", this::create)
                         .accountWide()
                         .needs(Permission.CAN_CREATE_TENANT)
-                        .body(List.of("name")),
+                        .body(List.of("name", LOCALE)),
                 Route.get("/v2/tenants", this::list).forBranchKeys().query("limit", "offset"),
                 Route.get("/v2/tenants/{tenant}", this::get),
                 Route.put("/v2/tenants/{tenant}", this::ensure).accountWide().needs(Permission.CAN_CREATE_TENANT),
+                Route.of(HttpMethods.PATCH, "/v2/tenants/{tenant}", this::change)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .body(List.of(LOCALE)),
                 Route.delete("/v2/tenants/{tenant}", this::delete)
                         .rightsOf(Use.DELETE_TENANT)
                         .query("cascade", DeletedDatabases.PURGE),
@@ -56,15 +64,58 @@ final class TenantRoutes {
     }
 
     private CompletionStage<HttpResponse> create(ApiRequest request) {
-        return create(request.body().name("name"));
+        String name = request.body().name("name");
+        Optional<String> locale = namedLocale(request).filter(value -> !DatabaseSetting.isReset(value));
+        return requireFormat(locale).thenCompose(open -> create(name, locale));
     }
 
-    private CompletionStage<HttpResponse> create(String name) {
-        return catalog.tenants().create(name).thenApply(made -> {
-            Map<String, Object> json = json(made.tenant());
-            json.putAll(json(made.credentials()));
-            return Responses.json(StatusCodes.CREATED, json);
-        });
+    /** Returns empty if the request names none. */
+    private static Optional<String> namedLocale(ApiRequest request) {
+        return Optional.ofNullable(SettingFields.read(request.body(), setting -> DatabaseSetting.RESET)
+                .get(DatabaseSetting.LOCALE));
+    }
+
+    private CompletionStage<Void> requireFormat(Optional<String> locale) {
+        return locale.isPresent() ? services.require(Feature.TENANT_LOCALE) : completedStage(null);
+    }
+
+    private CompletionStage<HttpResponse> change(ApiRequest request) {
+        Optional<String> named = namedLocale(request);
+        Optional<String> locale = named.filter(value -> !DatabaseSetting.isReset(value));
+        return find(catalog, request)
+                .thenCompose(tenant -> named.isEmpty()
+                        ? describe(tenant)
+                        : requireFormat(locale)
+                                .thenCompose(open -> catalog.tenants().setLocale(tenant.id(), locale))
+                                .thenCompose(done -> describe(tenant)));
+    }
+
+    private CompletionStage<HttpResponse> describe(Tenant tenant) {
+        return catalog.tenants()
+                .locales(List.of(tenant.id()))
+                .thenApply(locales -> Responses.ok(json(tenant, locales)));
+    }
+
+    private static Map<String, Object> json(Tenant tenant, Map<String, String> locales) {
+        Map<String, Object> json = json(tenant);
+        json.put(LOCALE, Optional.ofNullable(locales.get(tenant.id())));
+        return json;
+    }
+
+    private CompletionStage<HttpResponse> create(String name, Optional<String> locale) {
+        return catalog.tenants()
+                .create(name)
+                .thenCompose(made -> locale.isEmpty()
+                        ? completedStage(made)
+                        : catalog.tenants()
+                                .setLocale(made.tenant().id(), locale)
+                                .thenApply(done -> made))
+                .thenApply(made -> {
+                    Map<String, Object> json = json(made.tenant());
+                    json.put(LOCALE, locale);
+                    json.putAll(json(made.credentials()));
+                    return Responses.json(StatusCodes.CREATED, json);
+                });
     }
 
     /** Creates the tenant unless it exists, so that a repeat is not an error. */
@@ -74,8 +125,8 @@ final class TenantRoutes {
                 name,
                 () -> catalog.tenants()
                         .find(name)
-                        .thenCompose(found ->
-                                found.isPresent() ? completedStage(Responses.ok(json(found.get()))) : create(name)));
+                        .thenCompose(
+                                found -> found.isPresent() ? describe(found.get()) : create(name, Optional.empty())));
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -83,11 +134,14 @@ final class TenantRoutes {
         long offset = request.offset();
         return catalog.tenants()
                 .list(request.key().tenantId(), limit, offset)
-                .thenApply(page -> Responses.page(page.map(TenantRoutes::json), limit, offset));
+                .thenCompose(page -> catalog.tenants()
+                        .locales(page.items().stream().map(Tenant::id).toList())
+                        .thenApply(
+                                locales -> Responses.page(page.map(tenant -> json(tenant, locales)), limit, offset)));
     }
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
-        return find(catalog, request).thenApply(tenant -> Responses.ok(json(tenant)));
+        return find(catalog, request).thenCompose(this::describe);
     }
 
     /** The tenant that the path names; fails with 404, also if the request's key does not see it. */

@@ -67,10 +67,11 @@ public final class TemporaryBranches {
         Profile size = parent.view().map(DatabaseView::size).orElse(of.size());
         String id = secrets.id();
         String prefix = of.name().substring(0, Math.min(of.name().length(), PREFIX_LENGTH));
-        Tunables tunables = StoredSettings.with(
-                new Tunables(LIFETIME, false, size, size, PoolMode.SESSION),
-                DatabaseSetting.LOCALE,
-                DatabaseSetting.LOCALE.valueIn(of.tunables().more()));
+        Tunables tunables = new Tunables(LIFETIME, false, size, size, PoolMode.SESSION);
+        for (DatabaseSetting fixed : List.of(DatabaseSetting.LOCALE, DatabaseSetting.LC_CTYPE)) {
+            tunables = StoredSettings.with(
+                    tunables, fixed, fixed.valueIn(of.tunables().more()));
+        }
         return new Branch(
                 of.databaseId(),
                 new DatabaseSpec(

@@ -104,8 +104,7 @@ final class CreateBySql {
         Entry own = session.database();
         template.ifPresent(source -> {
             SessionRules.requireReachable(own, source, "copy");
-            SessionRules.requireLocaleOf(
-                    source, Optional.ofNullable(request.settings().get(DatabaseSetting.LOCALE)));
+            SessionRules.requireLocaleOf(source, request.settings());
         });
         Map<DatabaseSetting, String> settings = lowerLimits(
                 lower(own.view().limits(), ofRole),

@@ -13,8 +13,11 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.operation.NewDatabase.Created;
 import io.spg99.lifecycle.preflight.Action;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.SortOrder;
 import io.spg99.storage.thread.Delay;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,7 +90,8 @@ final class CreateDatabase {
         return services.keptLimit()
                 .requireRoom(catalog, tenant, name)
                 .thenCompose(room -> parent.map(row -> rules.forBranch(request.settings(), row.shown()))
-                        .orElseGet(() -> rules.forNew(request.settings())))
+                        .orElseGet(
+                                () -> withDefaultLocale(caller, tenant, request).thenCompose(rules::forNew)))
                 .thenCompose(initial -> request.group()
                         .map(services.placement()::require)
                         .orElseGet(services.placement()::forNewDatabase)
@@ -96,6 +100,32 @@ final class CreateDatabase {
                             return new Planned(
                                     spec.withTimeline(spec.timeline().in(group).value()), initial.addresses());
                         }));
+    }
+
+    /**
+     * A test database should sort like the application's. So without a default of the tenant, a statement passes on the
+     * locale of its own database. An import and an adopted timeline have the order of their data.
+     */
+    private CompletionStage<Map<DatabaseSetting, String>> withDefaultLocale(
+            Caller caller, Tenant tenant, NewDatabase request) {
+        boolean bringsData = request.contents() instanceof NewDatabase.Adopted
+                || (request.contents() instanceof NewDatabase.Empty empty
+                        && empty.importSource().isPresent());
+        if (bringsData || request.settings().containsKey(DatabaseSetting.LOCALE)) {
+            return completedStage(request.settings());
+        }
+        Optional<String> ofSession = caller instanceof Caller.Session session
+                ? Optional.of(SessionRules.localeOf(session.database()))
+                        .filter(locale -> !locale.equals(SortOrder.CODE_POINTS))
+                : Optional.empty();
+        return catalog.tenants().locales(List.of(tenant.id())).thenApply(locales -> {
+            Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
+            settings.putAll(request.settings());
+            Optional.ofNullable(locales.get(tenant.id()))
+                    .or(() -> ofSession)
+                    .ifPresent(locale -> settings.put(DatabaseSetting.LOCALE, locale));
+            return settings;
+        });
     }
 
     private CompletionStage<Created> addEmpty(Planned planned, NewDatabase.Empty contents, boolean start) {

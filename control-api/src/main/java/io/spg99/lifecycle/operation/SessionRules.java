@@ -94,17 +94,24 @@ public final class SessionRules {
     }
 
     /** A copy keeps its template's indexes, so it cannot have another order. */
-    static void requireLocaleOf(Entry template, Optional<String> wanted) {
-        if (wanted.isPresent() && !wanted.get().equals(localeOf(template))) {
+    static void requireLocaleOf(Entry template, Map<DatabaseSetting, String> wanted) {
+        requireSame(template, wanted, DatabaseSetting.LOCALE, "collation");
+        requireSame(template, wanted, DatabaseSetting.LC_CTYPE, "LC_CTYPE");
+    }
+
+    private static void requireSame(
+            Entry template, Map<DatabaseSetting, String> wanted, DatabaseSetting setting, String name) {
+        String has = setting.valueIn(template.view().more());
+        if (!wanted.getOrDefault(setting, has).equals(has)) {
             throw new Refused(
                     Refused.Kind.INVALID,
-                    "new collation (%s) is incompatible with the collation of the template database (%s)"
-                            .formatted(wanted.get(), localeOf(template)),
+                    "new %1$s (%2$s) is incompatible with the %1$s of the template database (%3$s)"
+                            .formatted(name, wanted.get(setting), has),
                     Map.of(),
                     new Refused.Words(
                             "",
                             "",
-                            "Use the same collation as in the template database, or use template0 as template."));
+                            "Use the same " + name + " as in the template database, or use template0 as template."));
         }
     }
 }

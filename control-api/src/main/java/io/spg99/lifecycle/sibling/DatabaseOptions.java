@@ -1,7 +1,6 @@
 package io.spg99.lifecycle.sibling;
 
 import io.spg99.compute.sibling.SiblingRequest;
-import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -11,11 +10,11 @@ import java.util.Set;
  * The options of {@code CREATE DATABASE} or {@code ALTER DATABASE}. Each method that reads them throws a {@link Refusal}
  * for an option that the platform cannot honour, so that none is ignored.
  *
- * @param locale in the canonical form of the setting {@code locale}
+ * @param locale the order and the letters that the options ask for
  */
 record DatabaseOptions(
         Optional<String> template,
-        Optional<String> locale,
+        LocaleOptions locale,
         Optional<Boolean> isTemplate,
         Optional<Boolean> allowsConnections,
         Optional<Integer> connectionLimit) {
@@ -23,7 +22,7 @@ record DatabaseOptions(
     private static final Set<String> OF_ALTER =
             Set.of("is_template", "allow_connections", "connection_limit", "tablespace");
 
-    /** A copy is always a branch, so the strategy makes no difference. Letters are always those of Unicode. */
+    /** A copy is always a branch, so the strategy makes no difference.  */
     private static final Set<String> ONLY_OF_CREATE = Set.of(
             "owner",
             "template",
@@ -53,7 +52,10 @@ record DatabaseOptions(
                     "Every database has the encoding UTF8. Set client_encoding to use another one in a session.");
         });
         word(request, "strategy", List.of("wal_log", "file_copy"));
-        DatabaseOptions options = read(request, request.option("template"), locale(request));
+        DatabaseOptions options = read(
+                request,
+                request.option("template"),
+                LocaleOptions.of(request, word(request, "locale_provider", List.of("libc", "icu", "builtin"))));
         if (options.connectionLimit().filter(limit -> limit != -1).isPresent()) {
             throw new Refusal(
                     Refusal.NOT_SUPPORTED,
@@ -65,10 +67,10 @@ record DatabaseOptions(
 
     static DatabaseOptions ofAlter(SiblingRequest request) {
         request.statementOptions().forEach(DatabaseOptions::requireOfAlter);
-        return read(request, Optional.empty(), Optional.empty());
+        return read(request, Optional.empty(), LocaleOptions.NONE);
     }
 
-    private static DatabaseOptions read(SiblingRequest request, Optional<String> template, Optional<String> locale) {
+    private static DatabaseOptions read(SiblingRequest request, Optional<String> template, LocaleOptions locale) {
         request.option("tablespace").filter(name -> !name.equals("pg_default")).ifPresent(name -> {
             throw new Refusal(
                     "42704",
@@ -95,32 +97,6 @@ record DatabaseOptions(
 
     private static boolean isUtf8(String encoding) {
         return UTF8.contains(encoding.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", ""));
-    }
-
-    /** With a provider other than the C library, LC_COLLATE does not decide the order. */
-    private static Optional<String> locale(SiblingRequest request) {
-        String provider = word(request, "locale_provider", List.of("libc", "icu", "builtin"))
-                .orElse("libc");
-        request.option("lc_ctype").ifPresent(DatabaseOptions::canonical);
-        Optional<String> named = request.option("icu_locale")
-                .or(() -> request.option("builtin_locale"))
-                .or(() -> request.option("lc_collate").filter(name -> provider.equals("libc")))
-                .or(() -> request.option("locale"))
-                .or(() -> request.option("lc_collate"));
-        if (named.isEmpty() && provider.equals("icu")) {
-            throw new Refusal(Refusal.INVALID_VALUE, "ICU locale must be specified", "Add ICU_LOCALE 'en-US'.");
-        }
-        return named.map(DatabaseOptions::canonical);
-    }
-
-    private static String canonical(String name) {
-        return DatabaseSetting.LOCALE
-                .type()
-                .parse(name.strip())
-                .orElseThrow(() -> new Refusal(
-                        "42809",
-                        "invalid locale name: \"" + name + "\"",
-                        "A locale must be " + DatabaseSetting.LOCALE.type().rule() + "."));
     }
 
     private static Optional<String> word(SiblingRequest request, String option, List<String> words) {

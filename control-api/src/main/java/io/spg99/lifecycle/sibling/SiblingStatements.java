@@ -9,13 +9,13 @@ import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.operation.Audit;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.SessionRules;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.lifecycle.sibling.TenantApi.Action;
-import io.spg99.settings.DatabaseSetting;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -215,8 +215,7 @@ public final class SiblingStatements {
         return new Sibling(
                 view.id(),
                 entry.spec().name(),
-                Optional.of(SessionRules.localeOf(entry))
-                        .filter(locale -> !locale.equals(DatabaseSetting.LOCALE.defaultValue())),
+                IcuLocale.of(view.more()),
                 entry.attributes().template(),
                 entry.attributes().allowsConnections(),
                 owned && SessionRules.isManaged(entry),

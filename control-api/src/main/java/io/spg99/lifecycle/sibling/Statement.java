@@ -8,9 +8,7 @@ import io.spg99.lifecycle.operation.Change;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.Target;
-import io.spg99.settings.DatabaseSetting;
 import java.time.temporal.ChronoUnit;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -21,7 +19,15 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
     CompletionStage<SiblingAnswer> run() {
         Target target = new Target(caller.tenant().name(), request.database());
         return switch (request.kind()) {
-            case CREATE -> done(operations.create(caller, newDatabase(target)));
+            case CREATE -> {
+                DatabaseOptions options = DatabaseOptions.ofCreate(request);
+                yield operations
+                        .create(caller, newDatabase(target, options))
+                        .thenApply(created -> options.locale()
+                                .notice()
+                                .map(text -> SiblingAnswer.notice(text, ""))
+                                .orElse(SiblingAnswer.DONE));
+            }
             case DROP ->
                 operations
                         .delete(
@@ -51,13 +57,10 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
         };
     }
 
-    private NewDatabase newDatabase(Target target) {
-        DatabaseOptions options = DatabaseOptions.ofCreate(request);
+    private NewDatabase newDatabase(Target target, DatabaseOptions options) {
         return new NewDatabase(
                 target,
-                options.locale()
-                        .map(locale -> Map.of(DatabaseSetting.LOCALE, locale))
-                        .orElse(Map.of()),
+                options.locale().settings(),
                 Optional.empty(),
                 new NewDatabase.Template(
                         options.template(),

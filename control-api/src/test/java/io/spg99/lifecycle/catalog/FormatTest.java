@@ -64,7 +64,7 @@ class FormatTest {
                         Format.V7,
                         Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS"),
                         Format.V8,
-                        Set.of("SHARED_ROLES")),
+                        Set.of("SHARED_ROLES", "TENANT_LOCALE")),
                 features);
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.settings.DatabaseSetting;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,7 +34,27 @@ class DatabaseOptionsTest {
     })
     void givenOptionsAsToolsSendThem_whenTheyAreRead_thenTheLocaleIsTheOneThatDecidesTheOrder(
             String options, String locale) {
-        assertEquals(locale, create(options).locale().orElse(""));
+        assertEquals(locale, create(options).locale().settings().getOrDefault(DatabaseSetting.LOCALE, ""));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "lc_collate=C, '', false",
+        "lc_collate=C lc_ctype=C, C, false",
+        "locale=POSIX, C, false",
+        "locale=C lc_ctype=en_US.UTF-8, C.UTF-8, false",
+        "locale=tr_TR.UTF-8, C.UTF-8, false",
+        "locale_provider=icu icu_locale=en-US locale=C, C, false",
+        "builtin_locale=C, C, false",
+        "locale_provider=builtin lc_collate=C lc_ctype=C.UTF-8 builtin_locale=C.UTF-8, C.UTF-8, false",
+        "locale_provider=builtin locale=C builtin_locale=C.UTF-8, C.UTF-8, true"
+    })
+    void givenOptionsAboutLetters_whenTheyAreRead_thenTheyHaveTheirEffectOrANotice(
+            String options, String ctype, boolean notice) {
+        LocaleOptions read = create(options).locale();
+
+        assertEquals(ctype, read.settings().getOrDefault(DatabaseSetting.LC_CTYPE, ""));
+        assertEquals(notice, read.notice().isPresent());
     }
 
     @ParameterizedTest
@@ -47,6 +68,11 @@ class DatabaseOptionsTest {
         "locale_provider=icu, 22023",
         "tablespace=fast, 42704",
         "locale=xx_YY, 42809",
+        "locale=en_UK, 42809",
+        "locale_provider=builtin locale=en_US, 42809",
+        "locale_provider=libc icu_locale=de, 42P17",
+        "icu_locale=de builtin_locale=C, 42P17",
+        "lc_ctype=tr_TR.UTF-8, 0A000",
         "lc_ctype=nonsense, 42809",
         "is_template=maybe, 42601",
         "colour=red, 42601"

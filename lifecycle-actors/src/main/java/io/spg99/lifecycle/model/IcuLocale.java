@@ -2,16 +2,25 @@ package io.spg99.lifecycle.model;
 
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.SortOrder;
+import io.spg99.storage.agent.ServerLocale;
+import java.util.Map;
 import java.util.Optional;
 
-/** The setting {@code locale} as a PostgreSQL server needs it. */
+/** The settings {@code locale} and {@code lc_ctype} as a PostgreSQL server needs them. */
 public final class IcuLocale {
 
     private IcuLocale() {}
 
-    /** Returns empty if the database sorts by code point, as its base image does. */
+    /** Returns the text of a {@link ServerLocale}. */
     public static Optional<String> of(DatabaseSpec database) {
-        return Optional.of(DatabaseSetting.LOCALE.valueIn(database.tunables().more()))
-                .filter(locale -> !locale.equals(SortOrder.CODE_POINTS));
+        return of(database.tunables().more());
+    }
+
+    public static Optional<String> of(Map<String, String> settings) {
+        return new ServerLocale(
+                        Optional.of(DatabaseSetting.LOCALE.valueIn(settings))
+                                .filter(locale -> !locale.equals(SortOrder.CODE_POINTS)),
+                        !DatabaseSetting.LC_CTYPE.valueIn(settings).equals(SortOrder.CODE_POINTS))
+                .text();
     }
 }

@@ -24,7 +24,7 @@ public interface OwnerRules {
         /**
          * Limits the sessions that begin from now on, and makes {@code role} the owner, as a wake does.
          *
-         * @param locale the ICU locale that the database gets if no writer has run on it yet
+         * @param locale the text of the {@link ServerLocale} that the database gets if no writer has run on it yet
          */
         void apply(long postmaster, Path socket, String database, String role, Optional<String> locale)
                 throws SQLException;

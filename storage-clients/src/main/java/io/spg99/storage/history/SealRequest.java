@@ -101,7 +101,7 @@ public record SealRequest(
     /**
      * @param role the owner of the database, who runs the scripts
      * @param profile the name of the profile whose limits apply to them
-     * @param locale the database's ICU locale, which a source that never had a writer still lacks
+     * @param locale the text of the database's {@code ServerLocale}, which a source that never had a writer still lacks
      * @param maxStorageBytes the branch's storage limit; zero if it has none, or if an earlier release asks
      */
     public record Prepare(

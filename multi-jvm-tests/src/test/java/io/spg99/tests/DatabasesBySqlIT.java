@@ -257,8 +257,9 @@ class DatabasesBySqlIT {
                 "ALTER DATABASE other SET standard_conforming_strings = off",
                 "COMMENT /* it's */ ON DATABASE other IS 'a\\t'\n'b\\'");
         assertEquals("a\\tb\\", tenant.query("other", comment));
-        assertTrue(tenant.refused("42704", "app", "GRANT CONNECT ON DATABASE other TO local")
-                .contains("roles of its own"));
+        tenant.refused("42704", "app", "GRANT CONNECT ON DATABASE other TO nobody");
+        tenant.execute("app", "GRANT CONNECT ON DATABASE other TO local");
+        assertEquals("t", tenant.query("other", "SELECT has_database_privilege('local', 'other', 'CONNECT')"));
         tenant.refused("0A000", "app", "GRANT CONNECT ON DATABASE app, other TO PUBLIC");
         tenant.refused("0A000", "app", "ALTER DATABASE other SET work_mem FROM CURRENT");
         tenant.refused("25001", "app", "BEGIN; COMMENT ON DATABASE other IS 'lost'");
@@ -348,7 +349,7 @@ class DatabasesBySqlIT {
     @Test
     void givenABranchsPasswordAnotherRoleOrAReadOnlySession_whenItAsks_thenNothingIsCreatedCopiedOrDropped()
             throws SQLException {
-        tenant.execute("app", "CREATE DATABASE managed", "CREATE ROLE maker LOGIN CREATEDB PASSWORD 'secret-1'");
+        tenant.execute("app", "CREATE DATABASE managed", "CREATE ROLE maker LOGIN PASSWORD 'secret-1'");
         String ofBranch = tenant.put("branch", "{\"from\": {\"database\": \"app\"}}")
                 .path("pg_password")
                 .asText();
@@ -375,9 +376,10 @@ class DatabasesBySqlIT {
             assertFails("3D000", branch, "SELECT pg_database_size('managed')");
             assertFails("3D000", role, "SELECT has_database_privilege('managed', 'CONNECT')");
         }
-        for (String[] login : new String[][] {{tenant.user(), ofBranch}, {"maker." + tenant.user(), "secret-1"}}) {
+        for (String[] login :
+                new String[][] {{tenant.user(), ofBranch, "28P01"}, {"maker." + tenant.user(), "secret-1", "3D000"}}) {
             assertEquals(
-                    "28P01",
+                    login[2],
                     assertThrows(SQLException.class, () -> connect("postgres", "", login[0], login[1]))
                             .getSQLState());
         }

@@ -11,6 +11,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Which databases a role reaches, and what a change of it does to them. {@link RecipesIT} has the usual ways to get one. */
 @Slow
@@ -214,11 +216,9 @@ class SharedRolesIT {
                 Stream.of("third", "postgres", "fourth")
                         .map(database -> as("web", "pw", database))
                         .toList());
-        for (String sql : List.of(
-                "DROP DATABASE second",
-                
-                "ALTER DATABASE third SET work_mem = 100",
-                "CREATE DATABASE own")) {
+        for (String sql :
+                List.of("DROP DATABASE second", "ALTER DATABASE third SET work_mem = 100", "CREATE DATABASE own")) {
+
             assertEquals(DENIED, as("web", "pw", "app", sql), sql);
         }
         tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'");
@@ -407,6 +407,29 @@ class SharedRolesIT {
         assertEquals(OK, as("web", "new", "postgres"));
         assertEquals("late,web", tenant.query("postgres", ROLES));
         assertEquals(OK, as("web", "new", "shop"));
+    }
+
+    @Test
+    void givenADatabaseOfASharedRole_whenItIsExportedAndImported_thenTheCopyHasTheRolesAndTheirObjects(
+            @TempDir Path directory) throws Exception {
+        tenant.execute(
+                "postgres",
+                "CREATE ROLE readers",
+                "CREATE USER web PASSWORD 'pw' IN ROLE readers",
+                "CREATE DATABASE shop OWNER web");
+        assertEquals(OK, as("web", "pw", "shop", "CREATE TABLE item AS SELECT 7", "GRANT SELECT ON item TO readers"));
+        Map<String, String> programs =
+                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        String file = directory.resolve("shop.dump").toString();
+        Cli cli = new Cli(dev);
+
+        cli.run(programs, "db", "export", tenant.name() + "/shop", file).good();
+        cli.run(programs, "db", "import", tenant.name() + "/copy", "--from", file)
+                .good();
+
+        String facts =
+                "SELECT (column1, relowner::regrole, relacl, pg_has_role('web', 'readers', 'USAGE')) FROM item i (column1), pg_class WHERE relname = 'item'";
+        assertEquals(tenant.query("shop", facts), tenant.query("copy", facts));
     }
 
     @Test

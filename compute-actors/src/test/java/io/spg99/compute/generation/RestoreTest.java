@@ -103,7 +103,7 @@ class RestoreTest {
         assertEquals("south", settingOf("tuned", "app.region"));
         assertEquals("gold", settingOf("tuned", "app.tier"));
         try (Connection tuned = connectAs("tuned")) {
-            assertHint(tuned, "ALTER ROLE tuned RESET app.tier", "owner");
+            assertHint(tuned, "ALTER ROLE tuned RESET app.tier", "tenant's user");
             run(tuned, "ALTER ROLE tuned RESET ALL");
         }
         assertEquals("gold", settingOf("tuned", "app.tier"), "only the owner takes it back");

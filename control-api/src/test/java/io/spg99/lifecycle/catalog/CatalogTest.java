@@ -706,7 +706,7 @@ class CatalogTest {
             assertEquals(2, PlatformKeyRows.unreadable(connection, next));
             get(rows.resealAll(MasterKey.fingerprint(next)));
             assertEquals(0, PlatformKeyRows.unreadable(connection, next));
-            statement.execute("DROP TABLE catalog.branch_password");
+            statement.execute("DROP TABLE catalog.branch_password CASCADE");
             assertEquals(1, PlatformKeyRows.unreadable(connection, key), "an earlier release lacks tables");
         }
     }

@@ -138,6 +138,7 @@ class OpenApiTest {
                         "AdoptTimeline",
                         "ChangeDatabase",
                         "ChangeRestorePoint",
+                        "ChangeTenant",
                         "ChoosePlan",
                         "Contact",
                         "CopySource",

@@ -40,6 +40,9 @@ final class Model {
     /** A reset runs {@link Contents#MASK_SCRIPT}. */
     boolean isMasked;
 
+    /** The password of {@link RoleSteps#SHARED}, which is no part of the history. Only the first database has it. */
+    Optional<String> sharedPassword = Optional.empty();
+
     Optional<Slot> slot = Optional.empty();
     String size = "L1";
     int group;

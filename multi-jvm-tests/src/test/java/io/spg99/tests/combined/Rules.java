@@ -22,6 +22,10 @@ final class Rules {
         if (!database.isAsleep) {
             rowsAndDefaultsAreTheModels(tenant, database);
             slotsAreTheModels(tenant, database);
+            if (database.sharedPassword.isPresent()) {
+                tenant.logIn(RoleSteps.SHARED, database.name, database.sharedPassword.get())
+                        .close();
+            }
             if (database.isFull) {
                 assertFalse(ServerSteps.hasRoom(tenant, database), "the storage limit applies");
             }

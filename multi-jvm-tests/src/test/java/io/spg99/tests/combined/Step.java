@@ -14,6 +14,7 @@ enum Step {
     DDL(SqlSteps::changeSchema),
     CHANGE_ROLE(SqlSteps::changeRoleOrDefault),
     CREATE_AND_DROP(SqlSteps::createAndDropDatabase),
+    SHARE_ROLE(RoleSteps::share),
     CONSUME_SLOT(SlotSteps::consume),
     SLEEP(ServerSteps::sleep),
     SCALE(ServerSteps::scale),

@@ -117,7 +117,11 @@ final class Tenant implements AutoCloseable {
     }
 
     Connection logInAsReader(String database, String withPassword) throws SQLException {
-        return DriverManager.getConnection(dev.jdbcUrl(database), READER + "." + owner, withPassword);
+        return logIn(READER, database, withPassword);
+    }
+
+    Connection logIn(String role, String database, String withPassword) throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(database), role + "." + owner, withPassword);
     }
 
     /** Returns a pooled session of the owner that stays open, as an application's does. Only a deletion may end it. */

@@ -132,14 +132,13 @@ final class ComputeRole {
     }
 
     /** Offers this node as a host of the tenants' Database actors, which must know whether a recovery has happened. */
-    ShardedDatabases hostDatabases(Catalog catalog, MeterBook usage, Drain drain) {
+    void hostDatabases(ShardedDatabases databases, Catalog catalog, MeterBook usage, Drain drain) {
         routine = catalog.metrics()::onlyBatchesSince;
         SharedRoles roles = storage.compute().orElseThrow().roles();
         roles.use(new CatalogRoles(
                 catalog, RoleListener.all(node.system()), format -> NodeList.membersWithout(node.system(), format)));
         node.spawn(RoleListener.create(roles), "role-listener");
-        ShardedDatabases databases = ShardedDatabases.host(
-                node.system(),
+        databases.host(
                 services.with(
                                 catalog.databases(),
                                 new ColdStarts(node.resources().meters()),
@@ -156,7 +155,6 @@ final class ComputeRole {
             drain.control(moves, catalog.databases()::builds);
             open.complete(null);
         });
-        return databases;
     }
 
     /** Completes when databases can move to this node, unless it is drained. */

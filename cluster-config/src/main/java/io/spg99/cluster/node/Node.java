@@ -196,6 +196,9 @@ public final class Node {
         if (settings.has(Role.SAFEKEEPER)) {
             safekeepers.start();
         }
+        // The next steps can take long, and the shard coordinator must not wait for this node meanwhile.
+        Optional<ShardedDatabases> region =
+                settings.has(Role.COMPUTE) ? Optional.of(ShardedDatabases.join(system)) : Optional.empty();
         ManifestFormats formats = ManifestFormats.of(context);
         if (settings.has(Role.PAGESERVER)) {
             PageserverRole.start(context, formats);
@@ -233,7 +236,7 @@ public final class Node {
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
-        serveDatabases(compute, gatewaySettings, formats, wait);
+        serveDatabases(compute, region, gatewaySettings, formats, wait);
     }
 
     private void watchForRecovery() throws IOException {
@@ -293,6 +296,7 @@ public final class Node {
 
     private void serveDatabases(
             Optional<ComputeRole> compute,
+            Optional<ShardedDatabases> region,
             Optional<GatewaySettings> gatewaySettings,
             ManifestFormats formats,
             StartupWait wait)
@@ -300,8 +304,8 @@ public final class Node {
         Catalog catalog = journal.openCatalog(context);
         discovery.pageservers().onCatalogOpen(catalog::requires);
         Metering metering = new Metering(catalog, gateway);
-        ShardedDatabases databases = compute.map(role -> role.hostDatabases(catalog, metering.usage(), drain))
-                .orElseGet(() -> ShardedDatabases.proxy(system));
+        ShardedDatabases databases = region.orElseGet(() -> ShardedDatabases.proxy(system));
+        compute.ifPresent(role -> role.hostDatabases(databases, catalog, metering.usage(), drain));
         wait.untilMemberIsUp();
         Runnable awaitCompute = () -> compute.ifPresent(role -> wait.until(role.open(), "Waiting for the journal."));
         if (gatewaySettings.isPresent() && !gateway.isListening() && hasOtherGateway()) {

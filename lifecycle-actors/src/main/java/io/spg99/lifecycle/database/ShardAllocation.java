@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.ActorRef;
@@ -18,11 +19,11 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 final class ShardAllocation extends AbstractShardAllocationStrategy {
 
-    private final NodeStates states;
+    private final Supplier<NodeStates> states;
     private final UnaryOperator<String> shardOf;
 
     /** @param shardOf returns the shard of a database ID */
-    ShardAllocation(NodeStates states, UnaryOperator<String> shardOf) {
+    ShardAllocation(Supplier<NodeStates> states, UnaryOperator<String> shardOf) {
         this.states = states;
         this.shardOf = shardOf;
     }
@@ -34,7 +35,7 @@ final class ShardAllocation extends AbstractShardAllocationStrategy {
                 .min(Comparator.<Map.Entry<ActorRef, IndexedSeq<String>>>comparingInt(region -> rank(region.getKey()))
                         .thenComparing(region -> !hosts(region.getKey(), shard))
                         .thenComparingDouble(region -> (region.getValue().size() + 1.0)
-                                / states.weight(region.getKey().path().address())))
+                                / states.get().weight(region.getKey().path().address())))
                 .map(Map.Entry::getKey)
                 .orElse(requester));
     }
@@ -66,6 +67,6 @@ final class ShardAllocation extends AbstractShardAllocationStrategy {
     }
 
     private Optional<NodeState> state(ActorRef region) {
-        return states.of(region.path().address());
+        return states.get().of(region.path().address());
     }
 }

@@ -18,11 +18,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Scheduler;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -33,6 +35,7 @@ import org.apache.pekko.cluster.sharding.typed.GetShardRegionState;
 import org.apache.pekko.cluster.sharding.typed.HashCodeMessageExtractor;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityContext;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.Patterns;
@@ -60,6 +63,10 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     private final Duration createTimeout;
     private final Duration askTimeout;
+    private final CompletableFuture<DatabaseServices> hosted = new CompletableFuture<>();
+
+    /** Knows no node until this one runs databases. */
+    private volatile NodeStates states = new NodeStates();
 
     /** The databases whose latest request from this node has timed out. */
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
@@ -81,16 +88,38 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     /** @param states decide where shards go */
     public static ShardedDatabases host(ActorSystem<?> system, DatabaseServices services, NodeStates states) {
+        ShardedDatabases databases = join(system);
+        databases.host(services, states);
+        return databases;
+    }
+
+    /**
+     * Takes part in sharding before this node can run databases. The coordinator stores its state on all members with
+     * the role {@link #ROLE}, and stands still while one of them has not called this. A shard comes here before
+     * {@link #host(DatabaseServices, NodeStates)} only if no node is open, and its messages then wait.
+     */
+    public static ShardedDatabases join(ActorSystem<?> system) {
         ShardedDatabases databases = new ShardedDatabases(system);
         // This is the extractor that sharding uses by default.
         HashCodeMessageExtractor<Database.Command> extractor = new HashCodeMessageExtractor<>(
                 ClusterShardingSettings.create(system).numberOfShards());
-        databases.sharding.init(
-                Entity.of(Database.KEY, entity -> Database.create(entity.getEntityId(), entity.getShard(), services))
-                        .withRole(ROLE)
-                        .withAllocationStrategy(new ShardAllocation(states, extractor::shardId))
-                        .withStopMessage(Database.Leave.INSTANCE));
+        databases.sharding.init(Entity.of(Database.KEY, databases::actor)
+                .withRole(ROLE)
+                .withAllocationStrategy(new ShardAllocation(() -> databases.states, extractor::shardId))
+                .withStopMessage(Database.Leave.INSTANCE));
         return databases;
+    }
+
+    /** Runs Database actors from now on. Must follow {@link #join}. */
+    public void host(DatabaseServices services, NodeStates states) {
+        this.states = states;
+        hosted.complete(services);
+    }
+
+    private Behavior<Database.Command> actor(EntityContext<Database.Command> entity) {
+        CompletableFuture<Behavior<Database.Command>> actor =
+                hosted.thenApply(services -> Database.create(entity.getEntityId(), entity.getShard(), services));
+        return actor.isDone() ? actor.resultNow() : EarlyDatabase.until(actor);
     }
 
     @Override

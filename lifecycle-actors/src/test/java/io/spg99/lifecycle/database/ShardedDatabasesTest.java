@@ -69,11 +69,19 @@ class ShardedDatabasesTest {
     }
 
     @Test
-    void givenAClusterOfOne_whenADatabaseIsCreatedAndAsked_thenItsActorAnswers() {
+    void givenAClusterOfOneThatIsStarting_whenADatabaseIsCreatedAndAsked_thenItsActorAnswersAfterTheStart() {
         TestProbe<PoolsCommand> pools = KIT.createTestProbe();
         TestProbe<LeaseEvent> gateway = KIT.createTestProbe();
-        ShardedDatabases databases = ShardedDatabases.host(KIT.system(), ShardingKit.services(KIT, pools.getRef()));
-        DatabaseReply created = get(databases.create(Samples.spec("sharded1")));
+        ShardedDatabases databases = ShardedDatabases.join(KIT.system());
+        CompletionStage<DatabaseReply> creation = databases.create(Samples.spec("sharded1"));
+        gateway.awaitAssert(() -> {
+            assertEquals(
+                    List.of(Set.of("sharded1")),
+                    List.copyOf(get(databases.local()).actors().values()));
+            return null;
+        });
+        databases.host(ShardingKit.services(KIT, pools.getRef()), new NodeStates());
+        DatabaseReply created = get(creation);
         assertEquals(
                 "stopped",
                 assertInstanceOf(DatabaseReply.Accepted.class, created).view().state());

@@ -1,0 +1,82 @@
+package io.spg99.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.database.ShardedDatabases;
+import io.spg99.testing.rules.Slow;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.StreamSupport;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The shard coordinator, among compute nodes that are members and cannot run databases yet. */
+@Slow
+class StartingComputesTest {
+
+    private static final String HOST = "127.0.0.1";
+
+    private static final String SETTINGS = """
+            pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s
+            spg99.lifecycle.ask-timeout = 1s
+            """;
+
+    private final List<ActorSystem<?>> systems = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        systems.forEach(ActorSystem::terminate);
+        systems.forEach(system -> result(system.getWhenTerminated()));
+    }
+
+    private ActorSystem<?> startMember() {
+        List<String> seeds = systems.stream()
+                .map(first -> HOST + ":" + first.address().getPort().orElseThrow())
+                .toList();
+        systems.add(Membership.begin(
+                new MemberSettings(
+                        Set.of(Role.CONTROL, Role.COMPUTE), HOST, 0, seeds, ConfigFactory.parseString(SETTINGS)),
+                Behaviors.empty(),
+                Map.of()));
+        Awaitility.await().until(() -> systems.stream().allMatch(system -> membersUp(system) == systems.size()));
+        return systems.getLast();
+    }
+
+    private static long membersUp(ActorSystem<?> system) {
+        return StreamSupport.stream(Cluster.get(system).state().getMembers().spliterator(), false)
+                .filter(member -> member.status().equals(MemberStatus.up()))
+                .count();
+    }
+
+    private static <T> T result(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    @Test
+    void givenAMemberThatTakesNoPartInSharding_thenTheCoordinatorIsReportedAsSilentUntilThatMemberJoins() {
+        ShardedDatabases first = ShardedDatabases.join(startMember());
+        Awaitility.await().until(() -> result(first.coordinatorAnswers()));
+        ActorSystem<?> starting = startMember();
+
+        AtomicInteger asked = new AtomicInteger();
+        Awaitility.await().until(() -> {
+            // A new database needs a shard, which the coordinator must store on both members.
+            result(first.describe("d" + asked.incrementAndGet()).handle((reply, failure) -> true));
+            return !result(first.coordinatorAnswers());
+        });
+        assertTrue(first.unanswered().contains("d1"));
+
+        ShardedDatabases.join(starting);
+        Awaitility.await().until(() -> result(first.coordinatorAnswers()));
+    }
+}

@@ -344,11 +344,20 @@ class DatabaseTest {
 
     @Test
     void givenAStartThatTookAWhile_whenItAccepts_thenSafekeepersFollowWithoutATickOfPekkosClock() {
-        world.prepared(wakeForAClient());
+        world.create();
+        world.wake(2);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.accepted();
+        world.ended(2, "stopped");
+        world.expectState("stopped");
+        world.expectPools(PoolsCommand.WriterGone.class);
+        world.quorum.expectMessageClass(QuorumCommand.Release.class);
+        world.demand(Optional.of(Samples.AT));
+        world.prepared(world.expectPrepare(3));
         awaitBootingActor();
         world.clockAdvances(Duration.ofMillis(10));
 
-        assertEquals(2, world.accepting(2).generation());
+        assertEquals(3, world.accepting(3).generation());
     }
 
     @Test

@@ -20,6 +20,10 @@ import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.pageserver.PageserverCommand;
+import io.spg99.storage.quorum.QuorumEvent;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -152,6 +156,27 @@ class DeletionsTest {
         world.accepted();
         undelete(first);
         assertEquals("the database was deleted again", refusal());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void givenADeletedDatabase_whenItsWalHasEnded_thenOnlyMuchWalGetsASnapshot(boolean much) {
+        world.wake(2);
+        delete(false);
+        world.accepted();
+        world.ended(2, "killed");
+        awaitHidden();
+
+        world.say(new QuorumEvent.Advanced(
+                2,
+                WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100)),
+                new Lsn(much ? 1L << 30 : 5000),
+                List.of(),
+                true));
+
+        assertEquals(
+                much ? PageserverCommand.Advance.class : PageserverCommand.Forget.class,
+                world.pageserver.receiveMessage().getClass());
     }
 
     @Test

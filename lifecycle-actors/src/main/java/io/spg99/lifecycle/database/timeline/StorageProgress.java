@@ -85,7 +85,7 @@ public final class StorageProgress {
                 .filter(last -> last.over() && last.end().equals(wal.end()))
                 .isPresent();
         onAdvanced(wal);
-        if (!reported && awaitsSnapshot(database)) {
+        if (!reported && (awaitsSnapshot(database) || needsNoSnapshot(database, wal))) {
             tellPageserver(database);
         }
     }
@@ -204,6 +204,11 @@ public final class StorageProgress {
 
     private void tell(Existing database, QuorumEvent.Advanced advanced, Optional<ActorRef<PageserverCommand>> owner) {
         Base base = database.made();
+        if (needsNoSnapshot(database, advanced)) {
+            owner.ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Forget(
+                    base.timeline().timeline(), actor.context().getSystem().ignoreRef())));
+            return;
+        }
         owner.ifPresent(pageserver -> pageserver.tell(new PageserverCommand.Advance(
                 base.timeline(),
                 base.image(),
@@ -217,12 +222,25 @@ public final class StorageProgress {
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }
 
+    /**
+     * Test suites drop many small databases, and a snapshot of each would take more CPU than its wake. The archive has
+     * their WAL, and a start after an undelete replays it.
+     */
+    private boolean needsNoSnapshot(Existing database, QuorumEvent.Advanced advanced) {
+        Lsn snapshotEnd =
+                known(database).snapshotEnd().orElse(database.made().timeline().end());
+        long least = actor.services().historyServices().lags().walForSnapshot();
+        return database.isHidden()
+                && database.lifecycle() != Lifecycle.DELETING
+                && snapshotEnd.plus(least).isAfter(advanced.end());
+    }
+
     /** A report during a deletion would make a Pageserver write objects after it has answered {@code Forget}. */
     public boolean awaitsSnapshot(Existing database) {
         Lsn snapshotEnd = known(database).snapshotEnd().orElse(Lsn.ZERO);
         return database.lifecycle() != Lifecycle.DELETING
                 && lastAdvance
-                        .filter(advanced -> advanced.end().isAfter(snapshotEnd))
+                        .filter(advanced -> advanced.end().isAfter(snapshotEnd) && !needsNoSnapshot(database, advanced))
                         .isPresent();
     }
 

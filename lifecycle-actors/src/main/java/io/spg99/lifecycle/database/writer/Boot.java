@@ -424,13 +424,22 @@ public final class Boot {
         }
         pools.announceWriter(database, accepting.writer());
         // Without pools there is no client to let in first. Clients whose writer was lost are waiting to commit.
-        if (pools.exists() && !demand.isInterrupted()) {
+        if (pools.exists() && !demand.isInterrupted() && !agentCommitsFirst(database)) {
             // The first commit waits for this timer, so it must not be late.
             actor.timers().startPrecise(Timer.FOLLOW, followLater(starting));
         } else {
             quorum.followWriter(database, accepting.writer());
         }
         return Step.NOTHING;
+    }
+
+    /** The first writer creates the tenant's role, or renames a template's copy. No client gets in before that commit. */
+    private static boolean agentCommitsFirst(Existing database) {
+        return database.configured() == 0
+                && database.spec()
+                        .from()
+                        .map(from -> from.template().isPresent())
+                        .orElse(true);
     }
 
     /**

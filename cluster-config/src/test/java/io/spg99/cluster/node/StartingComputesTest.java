@@ -70,7 +70,7 @@ class StartingComputesTest {
 
         AtomicInteger asked = new AtomicInteger();
         Awaitility.await().until(() -> {
-            // A new database needs a shard, which the coordinator must store on both members.
+            // A new database needs a shard, which the coordinator must store on a majority: both members.
             result(first.describe("d" + asked.incrementAndGet()).handle((reply, failure) -> true));
             return !result(first.coordinatorAnswers());
         });
@@ -78,5 +78,19 @@ class StartingComputesTest {
 
         ShardedDatabases.join(starting);
         Awaitility.await().until(() -> result(first.coordinatorAnswers()));
+    }
+
+    @Test
+    void givenOneOfThreeMembersThatDoesNotAnswerTheCoordinator_thenADatabaseStillGetsAShard() {
+        List<ShardedDatabases> regions =
+                List.of(ShardedDatabases.join(startMember()), ShardedDatabases.join(startMember()));
+        Awaitility.await().until(() -> result(regions.getFirst().coordinatorAnswers()));
+        startMember();
+
+        result(regions.getFirst().describe("d1").handle((reply, failure) -> true));
+
+        Awaitility.await()
+                .until(() -> regions.stream()
+                        .anyMatch(region -> result(region.local()).actors().containsValue(Set.of("d1"))));
     }
 }

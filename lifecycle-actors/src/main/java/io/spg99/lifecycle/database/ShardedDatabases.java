@@ -94,8 +94,8 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     /**
-     * Takes part in sharding before this node can run databases. The coordinator stores its state on all members with
-     * the role {@link #ROLE}, and stands still while one of them has not called this. A shard comes here before
+     * Takes part in sharding before this node can run databases. The coordinator keeps its state on the members with
+     * the role {@link #ROLE}, and can stand still while one of them has not called this. A shard comes here before
      * {@link #host(DatabaseServices, NodeStates)} only if no node is open, and its messages then wait.
      */
     public static ShardedDatabases join(ActorSystem<?> system) {

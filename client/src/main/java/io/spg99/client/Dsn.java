@@ -49,7 +49,8 @@ record Dsn(
 
     static Dsn of(Call call, DatabaseName name, Optional<GatewayList> gateways) {
         // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
-        boolean branch = !call.api().get(name.path()).isNull("parent");
+        boolean branch =
+                describe(call, name).filter(found -> !found.isNull("parent")).isPresent();
         Json credentials =
                 call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
         String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
@@ -75,6 +76,13 @@ record Dsn(
                 call.api().server().ca(),
                 credentials.text("platform_server_name"),
                 gateways);
+    }
+
+    /** Returns empty for a database that the first login will create. */
+    private static Optional<Json> describe(Call call, DatabaseName name) {
+        return name.database().matches("postgres|template1")
+                ? call.api().find(name.path())
+                : Optional.of(call.api().get(name.path()));
     }
 
     private static void print(Call call) {

@@ -610,6 +610,13 @@ typedef struct
 typedef struct
 {
     NodeTag type;
+    List *roles;
+    MORE_FIELDS
+} ReassignOwnedStmt;
+
+typedef struct
+{
+    NodeTag type;
     char *dbname;
     List *options;
 } CreatedbStmt;

@@ -1,6 +1,7 @@
 /*
- * Asks the platform before a statement creates, renames or drops a role, if the database has shared roles. Only the
- * platform knows which roles those are, and which databases they own. The agent passes the committed changes on.
+ * Asks the platform before a statement creates, renames or drops a role, or reassigns its objects, if the database has
+ * shared roles. Only the platform knows which roles those are, and which databases they own. The agent passes the
+ * committed changes on.
  */
 #include "databases.h"
 
@@ -82,15 +83,30 @@ administers(const char *name)
     return role >= FirstNormalObjectId && has_createrole_privilege(GetUserId()) && is_admin_of_role(GetUserId(), role);
 }
 
+static void
+name_databases_that_stay(const ReassignOwnedStmt *reassign)
+{
+    for (int i = 0; i < length_of(reassign->roles); i++)
+    {
+        Oid role = get_rolespec_oid(element_of(reassign->roles, i), true);
+
+        if (role >= FirstNormalObjectId && has_privs_of_role(GetUserId(), role))
+            ask_about_role("reassign", GetUserNameFromId(role, false), "");
+    }
+}
+
 PlannedStmt *
 check_role_statement(PlannedStmt *planned)
 {
     const Node *statement = planned->utilityStmt;
     bool renames = statement->type == T_RenameStmt && AS(RenameStmt, statement)->renameType == OBJECT_ROLE;
+    bool reassigns = statement->type == T_ReassignOwnedStmt;
 
-    if ((statement->type != T_CreateRoleStmt && statement->type != T_DropRoleStmt && !renames) || superuser() ||
-        XactReadOnly || IsInParallelMode() || role_sharing() < SHARES_SOME_ROLES)
+    if ((statement->type != T_CreateRoleStmt && statement->type != T_DropRoleStmt && !renames && !reassigns) ||
+        superuser() || XactReadOnly || IsInParallelMode() || role_sharing() < SHARES_SOME_ROLES)
         return planned;
+    if (reassigns)
+        name_databases_that_stay(AS(ReassignOwnedStmt, statement));
     if (renames && administers(AS(RenameStmt, statement)->subname))
         ask_about_role("rename", AS(RenameStmt, statement)->subname, AS(RenameStmt, statement)->newname);
     for (int i = 0; statement->type == T_DropRoleStmt && i < length_of(AS(DropRoleStmt, statement)->roles); i++)

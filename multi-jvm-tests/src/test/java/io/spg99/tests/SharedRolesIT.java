@@ -193,6 +193,30 @@ class SharedRolesIT {
     }
 
     @Test
+    void givenAnInstallerThatUsesTemplate1_whenItCreatesARoleThere_thenAllDatabasesShareIt() throws SQLException {
+        tenant.execute(
+                "template1",
+                "CREATE DATABASE wiki",
+                "CREATE USER editor PASSWORD 'pw'",
+                "CREATE DATABASE later OWNER editor");
+        tenant.execute("wiki", "CREATE SCHEMA pages AUTHORIZATION editor");
+        assertEquals(OK, as("editor", "pw", "wiki", "CREATE TABLE pages.page ()"));
+
+        tenant.execute("postgres", "ALTER ROLE editor PASSWORD 'new'");
+        assertEquals(WRONG_PASSWORD, as("editor", "pw", "later"));
+        assertEquals(OK, as("editor", "new", "later"));
+
+        String reassign = "REASSIGN OWNED BY editor TO CURRENT_USER";
+        assertEquals("role \"editor\" keeps its other databases: \"later\"", notices("wiki", reassign));
+        tenant.refused("2BP01", "template1", "DROP ROLE editor");
+        assertEquals("", notices("later", reassign));
+        tenant.execute("template1", "DROP ROLE editor");
+        for (String database : List.of("wiki", "later", "postgres")) {
+            assertEquals("", tenant.query(database, ROLES), database);
+        }
+    }
+
+    @Test
     void givenARoleOfOneDatabase_whenItIsSharedWithAnother_thenItOpensNoThird() throws SQLException {
         tenant.execute("app", "CREATE USER web PASSWORD 'pw'", "CREATE DATABASE second", "CREATE DATABASE third");
         tenant.execute("postgres", "SELECT");
@@ -268,6 +292,8 @@ class SharedRolesIT {
                 "CREATE DATABASE given OWNER " + tenant.user())) {
             assertEquals(DENIED, as("web", "pw", "postgres", sql), sql);
         }
+        assertEquals("42P04", as("web", "pw", "postgres", "CREATE DATABASE template1"));
+        assertEquals("42P04", as("web", "pw", "postgres", "ALTER DATABASE seed RENAME TO template1"));
         tenant.put("seed", "{\"protected\":true}");
         assertEquals(DENIED, as("web", "pw", "app", "DROP DATABASE seed"));
         tenant.put("seed", "{\"protected\":false}");
@@ -430,6 +456,9 @@ class SharedRolesIT {
         String facts =
                 "SELECT (column1, relowner::regrole, relacl, pg_has_role('web', 'readers', 'USAGE')) FROM item i (column1), pg_class WHERE relname = 'item'";
         assertEquals(tenant.query("shop", facts), tenant.query("copy", facts));
+        assertEquals(
+                "web",
+                tenant.query("copy", "SELECT datdba::regrole FROM pg_database WHERE datname = current_database()"));
     }
 
     @Test

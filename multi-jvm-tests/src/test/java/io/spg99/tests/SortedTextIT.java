@@ -95,6 +95,7 @@ class SortedTextIT {
     void givenNoLocaleInTheRequest_whenADatabaseIsCreated_thenItHasTheTenantsOrElseThatOfTheSession() throws Exception {
         try (OwnTenant tenant = OwnTenant.create(dev)) {
             tenant.put("production", "{\"locale\":\"en-US\"}");
+            tenant.execute("template1", "SELECT");
             tenant.execute("production", "CREATE DATABASE of_session");
             cli.run("tenant", "set", tenant.name(), "--locale", "de_DE.UTF-8").good();
             tenant.put("of_api", "{}");
@@ -106,11 +107,13 @@ class SortedTextIT {
                             .body()
                             .path("locale")
                             .asText());
+            tenant.execute("template1", "CREATE EXTENSION citext");
+            tenant.execute("postgres", "CREATE DATABASE of_template");
             cli.run("tenant", "set", tenant.name(), "--locale", "default").good();
             tenant.put("later", "{}");
 
             assertEquals(
-                    "later C.UTF-8,named C.UTF-8,of_api de-DE,of_session en-US,of_sql de-DE",
+                    "later C.UTF-8,named C.UTF-8,of_api de-DE,of_session en-US,of_sql de-DE,of_template C.UTF-8",
                     tenant.query(
                             "app",
                             "SELECT concat_ws(' ', datname, datlocale, pg_database_collation_actual_version(oid)) FROM pg_database WHERE datname ~ '^(of_|named|later)' ORDER BY 1"));

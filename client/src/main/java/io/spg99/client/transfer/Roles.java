@@ -179,7 +179,7 @@ public final class Roles {
                 WARNING,
                 "role",
                 "These roles arrive without a password, because the source has none, hides it, or stores it as MD5",
-                "Set one with ALTER ROLE ... PASSWORD."));
+                "Set one with ALTER ROLE ... PASSWORD. A shared role keeps its own."));
         findings.addAll(Finding.about(
                 roles.stream()
                         .filter(role ->

@@ -6,7 +6,7 @@ public enum Sharing {
     /** It has no shared role, but the catalog keeps its own roles for a later database of its name. */
     REPORTS("1"),
     SOME("2"),
-    /** It is the tenant's {@code postgres}, whose roles every database with {@code shared_roles} gets. */
+    /** It is {@code postgres} or {@code template1}, whose roles every database with {@code shared_roles} gets. */
     ALL("3");
 
     private final String digit;

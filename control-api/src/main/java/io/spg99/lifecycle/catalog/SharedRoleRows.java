@@ -43,7 +43,7 @@ public final class SharedRoleRows {
             List.of(SharedRole.Way.FIRST, SharedRole.Way.RECEIVED, SharedRole.Way.EVERYWHERE, SharedRole.Way.LISTED);
 
     private static final String STATUS = """
-            SELECT d.id, sharing.id IS NOT NULL, d.name = 'postgres', coalesce(s.from_branch, false),
+            SELECT d.id, sharing.id IS NOT NULL, d.name IN ('postgres', 'template1'), coalesce(s.from_branch, false),
                    coalesce(d.view, d.spec -> 'tunables') #>> '{more,sql_managed}' = 'true',
                    EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id),
                    (SELECT coalesce(md5(string_agg(concat(id, ' ', version, ' ', way), ' ' ORDER BY id, way)), '')

@@ -184,7 +184,8 @@ final class TenantLogins {
                                         "28000",
                                         "role \"%s\" is not permitted to log in to database \"%s\""
                                                 .formatted(role.pgUser(), database),
-                                        "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there.")));
+                                        "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there."
+                                                + " If this database has its own role of that name, give that one a password instead.")));
     }
 
     /** Keeps a role's plain name with its tenant, also if the role is created again. A failure only delays that. */

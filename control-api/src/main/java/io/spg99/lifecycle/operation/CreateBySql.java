@@ -36,6 +36,13 @@ final class CreateBySql {
     /** A copy first replays its template's newest WAL. The session's own wait ends a little later. */
     private static final Duration CREATION_LIMIT = Duration.ofMinutes(9);
 
+    /** Has a row if the tenant has created anything in the database, or has changed who may use its first schema. */
+    private static final String CONTENTS = """
+        SELECT FROM pg_shdepend JOIN pg_database ON dbid = pg_database.oid WHERE datname = current_database()
+        UNION ALL SELECT FROM pg_extension WHERE extname NOT IN ('plpgsql', 'spg99')
+        UNION ALL SELECT WHERE NOT EXISTS (
+            SELECT FROM pg_namespace n JOIN pg_init_privs ON objoid = n.oid WHERE nspname = 'public' AND nspacl = initprivs)""";
+
     /** What the new database gets. */
     private record Wanted(
             NewDatabase request,
@@ -65,6 +72,9 @@ final class CreateBySql {
         CompletionStage<Wanted> wanted = switch (caller) {
             case Caller.Session session ->
                 template(options.name().orElse(DatabaseNames.DEFAULT_TEMPLATE))
+                        .thenCompose(template -> options.name().isPresent()
+                                ? completedStage(template)
+                                : unlessOnlyItsLocale(request, template))
                         .thenCompose(template -> services.sharing()
                                 .requireMayCopy(session, template)
                                 .thenCompose(allowed -> services.sharing().limitsOf(session))
@@ -93,6 +103,19 @@ final class CreateBySql {
                     .find(template.get().spec().databaseId())
                     .thenApply(ofKey -> template.filter(entry -> ofKey.isEmpty()));
         });
+    }
+
+    /** A tool's login may have created template1 long ago. While it is empty, it must not override a default locale. */
+    private CompletionStage<Optional<Entry>> unlessOnlyItsLocale(NewDatabase request, Optional<Entry> template) {
+        if (template.isEmpty()) {
+            return completedStage(template);
+        }
+        return creations
+                .withDefaultLocale(caller, tenant, request)
+                .thenCompose(settings -> SessionRules.hasLocaleOf(template.get(), settings)
+                        ? completedStage(template)
+                        : services.inDatabase(tenant, template.get().spec(), session -> session.hasRows(CONTENTS))
+                                .thenApply(hasContents -> template.filter(entry -> hasContents)));
     }
 
     private static Wanted ofSession(

@@ -106,8 +106,7 @@ final class CreateDatabase {
      * A test database should sort like the application's. So without a default of the tenant, a statement passes on the
      * locale of its own database. An import and an adopted timeline have the order of their data.
      */
-    private CompletionStage<Map<DatabaseSetting, String>> withDefaultLocale(
-            Caller caller, Tenant tenant, NewDatabase request) {
+    CompletionStage<Map<DatabaseSetting, String>> withDefaultLocale(Caller caller, Tenant tenant, NewDatabase request) {
         boolean bringsData = request.contents() instanceof NewDatabase.Adopted
                 || (request.contents() instanceof NewDatabase.Empty empty
                         && empty.importSource().isPresent());

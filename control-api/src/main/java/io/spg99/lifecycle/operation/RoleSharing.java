@@ -279,10 +279,10 @@ public final class RoleSharing {
                         .thenApply(known -> applied));
     }
 
-    /** Wakes the database. For {@code postgres} that is needed in any case, because its writer shares its roles. */
+    /** Wakes the database. A maintenance database needs that in any case, because its writer shares its roles. */
     private CompletionStage<Void> requireNoCollision(Found found) {
         DatabaseSpec database = found.row().spec();
-        boolean isPostgres = database.name().equals(SiblingRows.POSTGRES);
+        boolean sharesAll = SiblingRows.MAINTENANCE.contains(database.name());
         return services.catalog()
                 .siblings()
                 .withId(found.id())
@@ -292,12 +292,12 @@ public final class RoleSharing {
                     }
                     return rows.notYetIn(database);
                 })
-                .thenCompose(names -> names.isEmpty() && !isPostgres
+                .thenCompose(names -> names.isEmpty() && !sharesAll
                         ? completedStage(List.<String>of())
                         : services.inDatabase(found.tenant(), database, session -> {
-                            if (isPostgres && session.hasRows("SELECT FROM pg_roles OFFSET " + MOST_IN_POSTGRES)) {
-                                throw Refused.conflict("the database \"postgres\" can share at most " + MOST_IN_POSTGRES
-                                        + " roles: drop some first");
+                            if (sharesAll && session.hasRows("SELECT FROM pg_roles OFFSET " + MOST_IN_POSTGRES)) {
+                                throw Refused.conflict("the database \"" + database.name() + "\" can share at most "
+                                        + MOST_IN_POSTGRES + " roles: drop some first");
                             }
                             return session.texts(
                                     "SELECT rolname FROM pg_roles WHERE rolname = ANY (?) ORDER BY 1", names);

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.settings.DatabaseSetting;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Decides what a session may do to the other databases of its tenant. The methods are pure. */
 public final class SessionRules {
@@ -99,10 +100,20 @@ public final class SessionRules {
         requireSame(template, wanted, DatabaseSetting.LC_CTYPE, "LC_CTYPE");
     }
 
+    static boolean hasLocaleOf(Entry template, Map<DatabaseSetting, String> wanted) {
+        return Stream.of(DatabaseSetting.LOCALE, DatabaseSetting.LC_CTYPE)
+                .allMatch(setting -> isSame(template, wanted, setting));
+    }
+
+    private static boolean isSame(Entry template, Map<DatabaseSetting, String> wanted, DatabaseSetting setting) {
+        return !wanted.containsKey(setting)
+                || setting.valueIn(template.view().more()).equals(wanted.get(setting));
+    }
+
     private static void requireSame(
             Entry template, Map<DatabaseSetting, String> wanted, DatabaseSetting setting, String name) {
         String has = setting.valueIn(template.view().more());
-        if (!wanted.getOrDefault(setting, has).equals(has)) {
+        if (!isSame(template, wanted, setting)) {
             throw new Refused(
                     Refused.Kind.INVALID,
                     "new %1$s (%2$s) is incompatible with the %1$s of the template database (%3$s)"

@@ -63,6 +63,8 @@ record RoleRequests(SiblingContext context) {
             case "create" -> create(database, name, role);
             case "drop" ->
                 role.map(shared -> drop(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
+            case "reassign" ->
+                role.map(shared -> reassign(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
             default ->
                 role.isEmpty()
                         ? completedStage(SiblingAnswer.DONE)
@@ -73,7 +75,7 @@ record RoleRequests(SiblingContext context) {
     private CompletionStage<SiblingAnswer> create(Entry database, String name, Optional<SharedRole> role) {
         if (role.filter(shared -> shared.way() == SharedRole.Way.RECEIVED && !shared.everywhere())
                         .isEmpty()
-                || database.spec().name().equals(SiblingRows.POSTGRES)) {
+                || sharesAll(database)) {
             boolean fromElsewhere =
                     role.filter(shared -> shared.way() != SharedRole.Way.FIRST).isPresent();
             throw new Refusal(
@@ -89,17 +91,34 @@ record RoleRequests(SiblingContext context) {
                         "role \"" + name + "\" was shared with this database, and is its own role from now on", ""));
     }
 
-    /** Elsewhere than in its first database or in {@code postgres}, only that one database loses the role. */
-    private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role) {
-        boolean inPostgres = database.spec().name().equals(SiblingRows.POSTGRES)
+    private static boolean sharesAll(Entry database) {
+        return SiblingRows.MAINTENANCE.contains(database.spec().name())
                 && Boolean.parseBoolean(
                         DatabaseSetting.SHARED_ROLES.valueIn(database.view().more()));
-        if (role.way() != SharedRole.Way.FIRST && !inPostgres) {
+    }
+
+    /** PostgreSQL would reassign all databases of the role. A change of another server could not be rolled back. */
+    private CompletionStage<SiblingAnswer> reassign(Entry database, SharedRole role) {
+        return rows().ownedBy(role.id()).thenApply(owned -> {
+            List<String> others = owned.stream()
+                    .filter(name -> !name.equals(database.spec().name()))
+                    .toList();
+            return others.isEmpty()
+                    ? SiblingAnswer.DONE
+                    : SiblingAnswer.notice(
+                            "role \"" + role.name() + "\" keeps its other databases: " + RoleSharing.listed(others),
+                            "Run REASSIGN OWNED in each of them too.");
+        });
+    }
+
+    /** Elsewhere than in its first database or in a maintenance database, only that one database loses the role. */
+    private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role) {
+        if (role.way() != SharedRole.Way.FIRST && !sharesAll(database)) {
             if (role.everywhere()) {
                 throw new Refusal(
                         Refusal.DENIED,
                         "permission denied to drop role",
-                        "Role \"" + role.name() + "\" belongs to the database \"postgres\".",
+                        "Role \"" + role.name() + "\" is shared with all databases.",
                         "Connect to \"postgres\", and drop it there.");
             }
             return completedStage(SiblingAnswer.DONE);

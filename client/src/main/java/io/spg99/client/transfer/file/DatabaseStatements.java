@@ -79,6 +79,10 @@ final class DatabaseStatements {
     /** Call it when the roles are mapped. */
     void applyProperties(Target target, Connection connection, Roles roles) throws SQLException {
         String database = Sql.identifier(target.endpoint().database());
+        // The owner of any other source is an administrator, whose place the tenant's user takes.
+        if (exportedRoles.isPresent() && owner().filter(roles::isKept).isPresent()) {
+            Sql.execute(connection, "ALTER DATABASE " + database + " OWNER TO " + Sql.identifier(owner));
+        }
         for (Statement property : properties) {
             if (property.startsWith("COMMENT") && exportedRoles.isPresent()) {
                 String comment = ExportedRoles.without(property.value(5));

@@ -27,6 +27,9 @@ public final class DatabaseMeter {
     /** A longer gap between two reports means that the machine was suspended. */
     private static final Duration LONGEST_SILENCE = Duration.ofMinutes(1);
 
+    /** The figures of a writer that is not used change only when a pool closes a server connection. */
+    private static final Duration IDLE_INTERVAL = Duration.ofMinutes(1);
+
     private record Reported(GenerationEvent.Load load, Instant at) {}
 
     /** A Gateway that is silent for this long counts as gone. It reports its connections every 5 seconds. */
@@ -72,12 +75,16 @@ public final class DatabaseMeter {
         connected.values().removeIf(gateway -> gateway.said().plus(GONE_AFTER).isBefore(now));
         int connections =
                 connected.values().stream().mapToInt(Connected::connections).sum();
+        int serverConnections = figures.filter(known -> known.generation() == load.generation())
+                .map(GenerationEvent.Figures::serverConnections)
+                .orElse(0);
         Sample sample = Sample.EMPTY
                 .with(Figure.PROFILE, Integer.parseInt(profile.name().substring(1)))
                 .with(Figure.CPU_LIMIT, profile.cpus())
                 .with(Figure.MEMORY_BYTES, load.memory())
                 .with(Figure.MEMORY_LIMIT_BYTES, (long) (profile.memoryMb() - profile.sharedBuffersMb()) << 20)
                 .with(Figure.CONNECTIONS, connections)
+                .with(Figure.SERVER_CONNECTIONS, serverConnections)
                 .with(Figure.SERVER_CONNECTIONS_LIMIT, profile.serverConnections())
                 .with(Figure.POOL_QUEUE, queue);
         double cpu = before.map(reported -> load.cpu().minus(reported.load().cpu()))
@@ -92,8 +99,10 @@ public final class DatabaseMeter {
                 cpu / awake);
         // A compute unit is a processor of the profile, with the memory that comes with it.
         book.used(databaseId, awake * profile.cpus(), 0);
-        boolean due =
-                before.isEmpty() || (usedSince && !asked.plus(MeterBook.STEP).isAfter(now));
+        Duration interval = usedSince ? MeterBook.STEP : IDLE_INTERVAL;
+        boolean due = before.isEmpty()
+                || ((usedSince || serverConnections > 0)
+                        && !asked.plus(interval).isAfter(now));
         if (due) {
             asked = now;
             usedSince = false;

@@ -101,6 +101,20 @@ class DatabaseMeterTest {
     }
 
     @Test
+    void givenIdleServerConnections_whenNoFiguresFollow_thenLaterStepsHaveThemUntilTheWriterIsAskedAgain() {
+        load(2, 0);
+        meter.figures(figures(2, 0, 0, 0));
+        written();
+        store.written.clear();
+        clock.advance(Duration.ofSeconds(30));
+
+        assertFalse(load(2, 0));
+        assertEquals(Optional.of(1.0), written().get(Figure.SERVER_CONNECTIONS));
+        clock.advance(Duration.ofSeconds(30));
+        assertTrue(load(2, 0));
+    }
+
+    @Test
     void aWriterThatStopsWasAwakeUntilThen() {
         load(2, 0);
         clock.advance(Duration.ofSeconds(7));

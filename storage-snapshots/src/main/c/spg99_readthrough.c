@@ -24,6 +24,7 @@
  *    states.c            reads and changes the states of blocks
  *    paths.c             converts between paths and entries
  *    waiting.c           waits for other processes, with a time limit
+ *    interrupts.c        ends a waiting read when its statement is cancelled
  *    wal_segment.c       leaves holes in a new WAL segment
  *    temporary_files.c   keeps temporary files from filling the disk
  */

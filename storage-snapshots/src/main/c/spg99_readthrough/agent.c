@@ -20,16 +20,30 @@ struct request
 
 #define NEED 1
 #define HINT 2
+#define ABANDON 3 /* the last NEED is not retried; its reply still comes */
+
+/* A signal ends a wait at once, unless it arrives just before the wait begins. */
+#define LOOK_FOR_INTERRUPT_MS 100
+
+enum outcome
+{
+    ANSWERED,
+    LOST, /* the connection */
+    TOO_LATE,
+    INTERRUPTED
+};
 
 /* The reply is one 32-bit number. 0 means "check the map again", and any other value that the fetch has failed. */
 
 static int agent = -1;
 static pid_t agent_owner; /* the process that opened it; a child must not use its parent's connection */
+static bool abandoned;    /* the reply to an abandoned request has not been read yet */
 
 static void disconnect(void)
 {
     LIBC(close)(agent);
     agent = -1;
+    abandoned = false;
 }
 
 static bool connected(void)
@@ -68,8 +82,7 @@ void send_hint(struct entry *entry, uint32_t first, uint32_t count)
     errno = before;
 }
 
-/* Returns 0 if the agent has answered, 1 if the connection was lost, and -1 at the deadline. */
-static int receive(uint32_t *status, int64_t deadline_ms)
+static enum outcome receive(uint32_t *status, int64_t deadline_ms, bool interruptible)
 {
     for (;;)
     {
@@ -78,19 +91,56 @@ static int receive(uint32_t *status, int64_t deadline_ms)
         ssize_t got;
 
         if (left <= 0)
-            return -1;
-        if (poll(&ready, 1, (int) left) <= 0)
+            return TOO_LATE;
+        if (poll(&ready, 1, left < LOOK_FOR_INTERRUPT_MS ? (int) left : LOOK_FOR_INTERRUPT_MS) <= 0)
+        {
+            if (interruptible && is_interrupted())
+                return INTERRUPTED;
             continue;
+        }
         got = recv(agent, status, sizeof(*status), MSG_DONTWAIT);
         if (got == (ssize_t) sizeof(*status))
-            return 0;
+            return ANSWERED;
         if (!(got < 0 && (errno == EAGAIN || errno == EINTR)))
-            return 1;
+            return LOST;
     }
 }
 
+static void abandon(struct request request)
+{
+    request.kind = ABANDON;
+    abandoned = true;
+    if (send(agent, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) != (ssize_t) sizeof(request))
+        disconnect();
+}
+
+/*
+ * Sends a request and reads its reply. It first waits for the reply to an abandoned request, so that a session whose
+ * statements time out again and again does not pile up requests in the agent.
+ */
+static enum outcome ask(struct request request, uint32_t *status, int64_t deadline_ms, bool interruptible)
+{
+    enum outcome outcome;
+
+    if (!connected())
+        return LOST;
+    if (abandoned)
+    {
+        outcome = receive(status, deadline_ms, interruptible);
+        if (outcome != ANSWERED)
+            return outcome;
+        abandoned = false;
+    }
+    if (send(agent, &request, sizeof(request), MSG_NOSIGNAL) != (ssize_t) sizeof(request))
+        return LOST;
+    outcome = receive(status, deadline_ms, interruptible);
+    if (outcome == INTERRUPTED)
+        abandon(request);
+    return outcome;
+}
+
 /* Returns 0 when the agent has fetched the blocks, and -1 with EIO if it fails or the deadline passes. */
-static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t deadline_ms)
+static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t deadline_ms, bool interruptible)
 {
     struct request request = {NEED, (uint32_t) (entry - entries), first, count};
     long nap_us = 1000;
@@ -98,19 +148,20 @@ static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t dea
     while (now_ms() < deadline_ms)
     {
         uint32_t status;
+        enum outcome outcome = ask(request, &status, deadline_ms, interruptible);
 
-        if (connected() && send(agent, &request, sizeof(request), MSG_NOSIGNAL) == (ssize_t) sizeof(request))
-        {
-            int outcome = receive(&status, deadline_ms);
-
-            if (outcome == 0 && status == 0)
-                return 0;
-            if (outcome == 0)
-                break;
-        }
+        if (outcome == ANSWERED && status == 0)
+            return 0;
+        if (outcome == ANSWERED)
+            break;
         /* The agent is gone or restarts. A new connection keeps a late reply from answering the next request. */
-        if (agent >= 0)
+        if (outcome != INTERRUPTED && agent >= 0)
             disconnect();
+        if (interruptible && is_interrupted())
+        {
+            raise_interrupt();
+            break;
+        }
         nap(nap_us);
         if (nap_us < 64000)
             nap_us *= 2;
@@ -120,7 +171,7 @@ static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t dea
 }
 
 /* Waits until blocks first to end - 1 are readable. The agent may evict them again at any time; see read_blocks. */
-int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
+static int await_blocks(struct entry *entry, uint32_t first, uint32_t end, bool interruptible)
 {
     struct backoff backoff = {0};
     int64_t deadline_ms = 0;
@@ -142,10 +193,22 @@ int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
             if (wait_more(&backoff) != 0)
                 return -1;
         }
-        else if (need(entry, first, end - first, deadline_ms) != 0)
+        else if (need(entry, first, end - first, deadline_ms, interruptible) != 0)
             return -1;
         else if ((state_of(entry, first) & READABLE) == 0 && wait_more(&backoff) != 0)
             return -1;
     }
     return 0;
+}
+
+/* This wait is never interrupted, because the caller may hold claims or be in the middle of a change. */
+int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
+{
+    return await_blocks(entry, first, end, false);
+}
+
+/* Does not return if the statement is cancelled meanwhile; see interrupts.c. */
+int ensure_blocks_for_read(struct entry *entry, uint32_t first, uint32_t end)
+{
+    return await_blocks(entry, first, end, true);
 }

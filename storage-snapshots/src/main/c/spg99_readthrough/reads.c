@@ -80,7 +80,7 @@ ssize_t read_blocks(struct entry *entry, const struct io *io, struct scan *scan)
             if (read_image(entry, range, io))
                 return (ssize_t) io->length;
             hit = false;
-            if (ensure_blocks(entry, range.first, range.end) != 0)
+            if (ensure_blocks_for_read(entry, range.first, range.end) != 0)
                 return -1;
             continue;
         }

@@ -108,6 +108,11 @@ void nap(long microseconds);
 int64_t limit_ms(void);
 int wait_more(struct backoff *backoff);
 
+/* interrupts.c */
+
+bool is_interrupted(void);
+void raise_interrupt(void);
+
 /* paths.c */
 
 bool parse_directory(const char *path, uint32_t *database, const char **rest);
@@ -144,6 +149,7 @@ int cut_blocks(struct entry *entry, uint32_t first);
 
 void send_hint(struct entry *entry, uint32_t first, uint32_t count);
 int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end);
+int ensure_blocks_for_read(struct entry *entry, uint32_t first, uint32_t end);
 
 /* read_ahead.c */
 

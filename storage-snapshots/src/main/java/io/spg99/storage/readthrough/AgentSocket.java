@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * process -> agent   u32 kind, u32 index of the file in the map, u32 first block, u32 number of blocks
  *                    kind 1: the blocks are needed now; kind 2: they will be needed, and there is no reply
+ *                    kind 3: the process has stopped waiting; the reply is due when no fetch is running for it
  * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable
  * </pre>
  */
@@ -37,6 +38,7 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
 
     private static final int KIND_NEED = 1;
     private static final int KIND_HINT = 2;
+    private static final int KIND_ABANDON = 3;
     private static final int STATUS_LOOK_AGAIN = 0;
     private static final int STATUS_UNAVAILABLE = 1;
 
@@ -47,6 +49,9 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
 
         /** True from a need until its reply. */
         boolean waiting;
+
+        /** Whether the process has given up its last need. */
+        boolean abandoned;
 
         Connection(SocketChannel channel) {
             this.channel = channel;
@@ -112,6 +117,8 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
                 fetcher.hint(new Piece(file, first, count));
             } else if (valid && kind == KIND_NEED && !connection.waiting) {
                 need(connection, new Piece(file, first, count));
+            } else if (valid && kind == KIND_ABANDON) {
+                connection.abandoned = true;
             } else {
                 throw new IOException("not a request: kind=" + kind + " file=" + file + " first=" + first + " count="
                         + count + " waiting=" + connection.waiting);
@@ -122,7 +129,11 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
 
     private void need(Connection connection, Piece piece) {
         connection.waiting = true;
-        fetcher.need(piece, available -> reply(connection, available));
+        connection.abandoned = false;
+        fetcher.need(
+                piece,
+                () -> !connection.abandoned && connection.channel.isOpen(),
+                available -> reply(connection, available));
     }
 
     private void reply(Connection connection, boolean available) {

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -86,6 +87,9 @@ final class BlockFetcher {
         final List<Piece> pieces;
         final long startNanos = System.nanoTime();
 
+        /** False once nobody waits any more. A truncation waits for fills, so those of such a need are not repeated. */
+        final BooleanSupplier wanted;
+
         /** Completed with true when the blocks may be local, and with false if they are unavailable. */
         final CompletableFuture<Boolean> answer = new CompletableFuture<>();
 
@@ -99,8 +103,9 @@ final class BlockFetcher {
         /** A fill that this need does not own has failed. The cause may be a block that this need does not want. */
         boolean sharedFillFailed;
 
-        Need(List<Piece> pieces) {
+        Need(List<Piece> pieces, BooleanSupplier wanted) {
             this.pieces = pieces;
+            this.wanted = wanted;
         }
     }
 
@@ -189,10 +194,11 @@ final class BlockFetcher {
     /**
      * Fetches blocks that a PostgreSQL process waits for. Must be called on the loop's thread.
      *
+     * @param wanted tells whether the process still waits
      * @param reply is called on that thread, with true when the blocks may be local, or false if they are unavailable
      */
-    void need(Piece piece, Consumer<Boolean> reply) {
-        Need need = new Need(List.of(piece));
+    void need(Piece piece, BooleanSupplier wanted, Consumer<Boolean> reply) {
+        Need need = new Need(List.of(piece), wanted);
         need.answer.thenAccept(available -> {
             statistics.countWait(System.nanoTime() - need.startNanos, available);
             reply.accept(available);
@@ -289,7 +295,7 @@ final class BlockFetcher {
         while (!batch.requests.isEmpty()
                 && (batch.running < LEAST_REQUESTS
                         || (batch.running < FAR_FETCH_REQUESTS && latency.isFar() && hasRoom()))) {
-            Need need = new Need(batch.requests.removeFirst());
+            Need need = new Need(batch.requests.removeFirst(), () -> true);
             batch.running++;
             need.answer.thenAccept(available -> {
                 if (!available) {
@@ -334,7 +340,9 @@ final class BlockFetcher {
         need.pending = 0;
         need.failure = null;
         need.sharedFillFailed = false;
-        startFills(need);
+        if (need.wanted.getAsBoolean()) {
+            startFills(need);
+        }
         if (need.pending == 0) {
             need.answer.complete(true);
         }

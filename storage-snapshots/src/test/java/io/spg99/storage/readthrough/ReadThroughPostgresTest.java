@@ -1,16 +1,21 @@
 package io.spg99.storage.readthrough;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.TestServers;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -18,6 +23,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -201,6 +212,102 @@ class ReadThroughPostgresTest {
             ReadThroughFigures figures = started.agent().figures();
             LOG.info("with a cache of 16 MB: {}", figures);
             assertTrue(figures.evictedBlocks() > figures.totalBlocks() / 2, figures.toString());
+        }
+    }
+
+    /** A source that does not answer from {@link #hold} until {@link #release}. */
+    private final class Silent implements BlockSource {
+        private final BlockSource through = TestCluster.source(original);
+        private volatile CompletableFuture<Void> gate = CompletableFuture.completedFuture(null);
+
+        void hold() {
+            gate = new CompletableFuture<>();
+        }
+
+        void release() {
+            gate.complete(null);
+        }
+
+        @Override
+        public CompletionStage<ByteBuffer> read(RelationFile file, int first, int count) {
+            return gate.thenCompose(open -> through.read(file, first, count));
+        }
+    }
+
+    @Test
+    void givenASourceThatDoesNotAnswer_whenWaitingReadsAreInterrupted_thenTheyEndAndTheBlocksAreRightLater()
+            throws Exception {
+        Silent source = new Silent();
+        // No read ends by its own limit.
+        Duration never = HANG.multipliedBy(2);
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+                Started started =
+                        start(source, new ReadThroughSettings(never, never, Duration.ofMillis(50), Long.MAX_VALUE));
+                Connection watcher = started.cluster().connect("postgres");
+                Connection reader = started.cluster().connect("postgres")) {
+            String began = value(watcher, "select pg_postmaster_start_time()");
+            String pid = value(reader, "select pg_backend_pid()");
+            String waits = "select count(*) from pg_stat_activity where wait_event = 'DataFileRead' and pid = " + pid;
+            String signal = "select pg_%s_backend(%s)";
+            // The catalogs that these statements need become local.
+            value(reader, "select a::text from accounts a where ctid = '(0,1)'");
+            value(watcher, waits);
+            value(watcher, signal.formatted("cancel", "null"));
+            value(watcher, signal.formatted("terminate", "null"));
+
+            String row = "select a::text from accounts a where ctid = '(%d,1)'";
+            String timed = "set local statement_timeout = 300; " + row;
+            source.hold();
+            try {
+                Future<String> cancelled = threads.submit(() -> value(reader, row.formatted(1000)));
+                await().atMost(HANG).until(() -> value(watcher, waits).equals("1"));
+                value(watcher, signal.formatted("cancel", pid));
+                assertFails("57014", "user request", cancelled);
+
+                // The first one needs the buffer of the cancelled read.
+                for (int block : List.of(1000, 2000)) {
+                    assertFails(
+                            "57014", "statement timeout", threads.submit(() -> value(reader, timed.formatted(block))));
+                }
+                assertTrue(value(reader, row.formatted(0)).startsWith("(1,"), "local blocks are still read");
+
+                source.release();
+                try (Connection other = started.cluster().connect("postgres")) {
+                    String otherPid = value(other, "select pg_backend_pid()");
+                    value(other, row.formatted(0));
+                    source.hold();
+                    Future<String> terminated = threads.submit(() -> value(other, row.formatted(3000)));
+                    await().atMost(HANG)
+                            .until(() ->
+                                    value(watcher, waits.replace(pid, otherPid)).equals("1"));
+                    value(watcher, signal.formatted("terminate", otherPid));
+                    assertFails("57P01", "administrator command", terminated);
+                }
+            } finally {
+                source.release();
+            }
+            // This session has yet to read the reply to its first request, which must not answer a later one.
+            assertEquals(hashes, value(reader, HASHES));
+            assertEquals(began, value(watcher, "select pg_postmaster_start_time()"), "no session was lost in a crash");
+            assertEquals(0, started.agent().figures().failedReads());
+        }
+    }
+
+    private static void assertFails(String state, String reason, Future<String> statement) {
+        Throwable cause = assertThrows(
+                        ExecutionException.class, () -> statement.get(HANG.toSeconds(), TimeUnit.SECONDS))
+                .getCause();
+        SQLException error = assertInstanceOf(SQLException.class, cause);
+        assertEquals(state, error.getSQLState(), error::toString);
+        assertTrue(error.toString().contains(reason), error::toString);
+    }
+
+    private static String value(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+            try (ResultSet rows = statement.getResultSet()) {
+                return rows != null && rows.next() ? String.valueOf(rows.getString(1)) : "";
+            }
         }
     }
 

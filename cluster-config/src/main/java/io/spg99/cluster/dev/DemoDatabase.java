@@ -45,11 +45,12 @@ final class DemoDatabase {
         try (HttpClient http = HttpClient.newHttpClient()) {
             DemoDatabase demo = new DemoDatabase(http, url, key);
             demo.post("/v2/tenants", tenant, "");
-            // Tools that know the postgres image drop this database and create it again.
+            // In the postgres image, SQL has created this database, so tools may drop it, and it has the server's
+            // roles.
             demo.post(
                     "/v2/tenants/" + tenant + "/dbs",
                     first.name(),
-                    first.login().isPresent() ? ",\"sql_managed\":true" : "");
+                    first.login().isPresent() ? ",\"sql_managed\":true,\"shared_roles\":true" : "");
         }
     }
 

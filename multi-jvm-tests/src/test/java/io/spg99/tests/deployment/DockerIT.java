@@ -64,6 +64,7 @@ class DockerIT {
                 echo "INSERT INTO step (name) VALUES ('gzip')" | gzip >init/2.sql.gz
                 cat >init/3.sh <<'END'
                 psql -v ON_ERROR_STOP=1 --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" -c "CREATE DATABASE other"
+                psql -v ON_ERROR_STOP=1 -c "CREATE USER wiki PASSWORD 'own'" -c "CREATE DATABASE wiki OWNER wiki"
                 # The published port is still closed.
                 pg_isready --port 5432 || psql -c "INSERT INTO step (name) VALUES ('closed')"
                 END
@@ -74,6 +75,7 @@ class DockerIT {
         assertEquals(
                 "postgres",
                 run("psql other -Atc 'SELECT datdba::regrole FROM pg_database WHERE datname = current_database()'"));
+        assertEquals("wiki", run("PGPASSWORD=own psql -U wiki wiki -qAtc 'CREATE TABLE page (); SELECT user'"));
         assertHas("password authentication failed", laptop.refusal(LOGIN + "PGPASSWORD=wrong psql -c ''"));
         assertEquals("1", run("docker compose exec -T db psql -U postgres app -Atc 'SELECT 1'"));
         assertEquals(

@@ -207,7 +207,7 @@ class ChartPodsIT {
     }
 
     private void createTokens(String release, int pods) throws IOException {
-        operator.await("test $(kubectl get pods --output name | wc -l) = %d; kubectl exec spg99-control-0 -- true"
+        operator.await("test $(kubectl get pods --output name | wc -l) = %d; kubectl exec spg99-control-0 -- id"
                 .formatted(pods));
         cluster.deploy("sh %s/kubernetes/create-tokens.sh; kubectl wait --for condition=Ready --timeout 10m pods --all"
                 .formatted(release));

@@ -36,8 +36,12 @@ class ChartPodsIT {
     private static final String WAIT = " --wait --timeout " + Rounds.of(6, 20) + "m";
     private static final String TWO_GROUPS = " --set 'safekeeper.groups={1,2}'";
     private static final String PATIENT =
-            "pekko.cluster.failure-detector { acceptable-heartbeat-pause = 30s, expected-response-after = 30s }";
+            "pekko.cluster { seed-node-timeout = 10s, retry-unsuccessful-join-after = 10s,"
+                    + " failure-detector { acceptable-heartbeat-pause = 30s, expected-response-after = 30s } }";
     private static final int GATEWAYS = Rounds.of(1, 2);
+
+    /** AES is slow without the second compiler. */
+    private static final String CIPHERS = "TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
 
     private Lab lab;
     private Kubernetes cluster;
@@ -64,7 +68,7 @@ class ChartPodsIT {
         Files.writeString(lab.shared("values.yaml"), """
                 objectStorage: {bucket: spg99, endpoint: "http://10.0.0.1:9000", existingSecret: spg99-object-storage}
                 zones: {required: true}
-                javaOptions: -XX:TieredStopAtLevel=1
+                javaOptions: -XX:TieredStopAtLevel=1 -Djdk.tls.client.cipherSuites=%4$s
                 extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]
                 settings: "%2$s"
                 safekeeper: {%1$s}
@@ -73,7 +77,7 @@ class ChartPodsIT {
                 gateway: {%3$s}
                 pageserver: {%3$s}
                 """.formatted(
-                        small, full ? "" : PATIENT, full ? small : small + ", replicas: 1"));
+                        small, full ? "" : PATIENT, full ? small : small + ", replicas: 1", CIPHERS));
     }
 
     private String createDatabase() throws IOException {

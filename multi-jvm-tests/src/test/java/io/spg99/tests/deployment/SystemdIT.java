@@ -78,7 +78,7 @@ class SystemdIT {
         machine.run("test ! -e /usr/bin/spg99; rm -rf /var/lib/apt/lists; mv lists /var/lib/apt");
     }
 
-    /** The doctor knows the zone only if it reads the service's variables. */
+    /** The node's file has no keys, so the doctor reaches the bucket only if it reads the service's variables. */
     private static void install(Machine machine, int number) throws IOException {
         machine.run(INSTALL + """
 
@@ -88,16 +88,15 @@ class SystemdIT {
                 cat /share/bucket.env - >/etc/default/spg99 <<END
                 AWS_EC2_METADATA_DISABLED=true
                 SPG99_TRAINING=off
-                SPG99_JAVA_OPTS=-Xmx1g -XX:TieredStopAtLevel=1
-                SPG99_NODE_ZONE="zone-%d"
+                SPG99_JAVA_OPTS="-Xmx1g -XX:TieredStopAtLevel=1"
                 END
-                """.formatted(nodeFile(number), number));
+                """.formatted(nodeFile(number)));
         if (number == 1) {
             machine.run("spg99 config check /etc/spg99/node.conf");
             String report = machine.start("sudo -u spg99 spg99 doctor --config /etc/spg99/node.conf")
                     .end(Limits.HANG)
                     .output();
-            assertTrue(report.contains("zone-1") && !report.contains("logback"), report);
+            assertTrue(report.contains("work in the bucket spg99") && !report.contains("logback"), report);
         }
     }
 

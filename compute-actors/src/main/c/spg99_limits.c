@@ -4,6 +4,7 @@
  * The library is loaded twice. LD_PRELOAD puts it in front of the calls with which PostgreSQL extends a file, and
  * shared_preload_libraries then calls _PG_init in the postmaster. The limits are in a file that every process maps, so
  * the agent's changes apply at once, and SQL cannot reach them.
+ * A second such file has the rate to which the agent slows large transactions while snapshots lag behind.
  *
  * This file decides to whom the limits apply. The other parts are in the directory spg99_limits:
  *
@@ -23,9 +24,11 @@ PG_MODULE_MAGIC;
 
 /* The postmaster works in its data directory, which is two levels below the node's run directory. */
 #define LIMITS_FILE "spg99_limits"
+#define PACE_FILE "spg99_pace"
 #define COUNTERS_FILE "../../.limit-counters"
 
 const struct limits *limits;
+struct pace *pace;
 struct counters *counters;
 struct accounts *accounts;
 
@@ -170,12 +173,16 @@ void
 _PG_init(void)
 {
     static struct counters unread;
+    static struct pace unset;
 
     if (!process_shared_preload_libraries_in_progress)
         return;
     counters = map_file(COUNTERS_FILE, sizeof(*counters), PROT_READ | PROT_WRITE);
     if (counters == NULL)
         counters = &unread;
+    pace = map_file(PACE_FILE, sizeof(*pace), PROT_READ | PROT_WRITE);
+    if (pace == NULL)
+        pace = &unset;
     accounts = mmap(NULL, sizeof(*accounts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (accounts != MAP_FAILED)
         limits = map_file(LIMITS_FILE, sizeof(*limits), PROT_READ);

@@ -57,11 +57,20 @@ struct limits
     _Atomic int64_t wal_rate; /* bytes per second */
 };
 
+/* The file through which the agent slows large transactions (PaceFile.java). */
+struct pace
+{
+    _Atomic int64_t rate;      /* bytes per second; zero means that nothing is slowed */
+    _Atomic int64_t until_ns;  /* when the rate ends unless the agent renews it, on CLOCK_MONOTONIC */
+    _Atomic int64_t waited_ns; /* the server's processes add to this */
+};
+
 /* The file to which all servers of a node add (LimitCounters.java). */
 struct counters
 {
     _Atomic int64_t refusals;
     _Atomic int64_t waited_ns;
+    _Atomic int64_t paced_ns;
 };
 
 /* The memory that the processes of one server share. */
@@ -72,6 +81,7 @@ struct accounts
     _Atomic int64_t uncounted_bytes; /* the size at the last measurement, less grown_bytes at that time */
     _Atomic int64_t rate;            /* the rate for which paid_until_ns was computed */
     _Atomic int64_t paid_until_ns;   /* when all WAL so far would have been written at that rate */
+    _Atomic int64_t paced_until_ns;  /* the same for the WAL of large transactions and the rate of the pace */
 };
 
 /* A preloaded library comes first in every symbol lookup, so it must export only the calls that it intercepts. */
@@ -81,6 +91,7 @@ struct accounts
 
 /* NULL unless this process belongs to a server that has loaded the library as a module. */
 extern const struct limits *limits;
+extern struct pace *pace;
 extern struct counters *counters;
 extern struct accounts *accounts;
 

@@ -8,6 +8,8 @@
  * PostgreSQL has no hook there. But it serves pg_log_backend_memory_contexts there, and the first line of that report
  * passes through emit_log_hook. So a process that must wait asks itself for the report, waits in the hook, and drops
  * the report's lines. A timer of CPU time looks whether it must, so an idle session is never woken.
+ *
+ * The pace is a second rate, with a clock of its own. It applies only to large transactions.
  */
 #include <errno.h>
 #include <signal.h>
@@ -28,6 +30,12 @@
 /* The report takes some time too, so a statement goes on until it has to wait this long. */
 #define SHORTEST_WAIT_NS (SECOND_NS / 50)
 
+/* The pace applies once a transaction has written this much WAL. */
+#define LARGE_TRANSACTION_BYTES (256 * 1024)
+
+/* The pace changes every second, so WAL that was charged at a low one must not hold processes back for long. */
+#define LONGEST_PACED_WAIT_NS (2 * SECOND_NS)
+
 #define TIMER_US 4000
 #define NAP_US 10000
 
@@ -38,6 +46,8 @@ static _Atomic bool watching;          /* the timer runs */
 static _Atomic uint64_t charged_bytes; /* the part of pgWalUsage.wal_bytes that is charged */
 static _Atomic int64_t resume_ns;      /* the process must wait until then, */
 static _Atomic int64_t resume_rate;    /* unless the rate is no longer this one */
+static _Atomic int64_t paced_ns;       /* the pace makes the process wait until then */
+static _Atomic uint64_t earlier_bytes; /* the part of pgWalUsage.wal_bytes that earlier transactions wrote */
 static _Atomic bool report_requested;
 static bool dropping_report;
 
@@ -56,34 +66,67 @@ uncharged_bytes(void)
     return (int64_t) (pgWalUsage.wal_bytes - charged_bytes);
 }
 
+/* Returns zero if the pace does not apply to the current transaction. */
+static int64_t
+paced_rate(void)
+{
+    int64_t rate = pace->rate;
+
+    if (rate <= 0 || pgWalUsage.wal_bytes - earlier_bytes < LARGE_TRANSACTION_BYTES)
+        return 0;
+    return now_ns() < pace->until_ns ? rate : 0;
+}
+
+/* Advances a shared clock by the time that the bytes take at the rate, but not beyond latest. Returns its new time. */
+static int64_t
+advance(_Atomic int64_t *clock, int64_t bytes, int64_t rate, int64_t latest)
+{
+    int64_t earliest = now_ns() - BURST_NS;
+    int64_t before = *clock;
+    int64_t after;
+
+    do
+    {
+        after = (before > earliest ? before : earliest) + (int64_t) ((double) bytes / (double) rate * SECOND_NS);
+        if (after > latest)
+            after = latest;
+    } while (!atomic_compare_exchange_weak(clock, &before, after));
+    return after;
+}
+
 /* This uses only atomic operations and the clock, because it also runs in the signal handler. */
 static void
 charge(void)
 {
     int64_t rate = limits->wal_rate;
+    int64_t paced = paced_rate();
     uint64_t written = pgWalUsage.wal_bytes;
     int64_t bytes = (int64_t) (written - atomic_exchange(&charged_bytes, written));
-    int64_t earliest = now_ns() - BURST_NS;
-    int64_t before;
-    int64_t after;
 
-    if (rate == 0 || bytes <= 0)
+    if (bytes <= 0)
         return;
+    if (paced != 0)
+        paced_ns = advance(&accounts->paced_until_ns, bytes, paced, now_ns() + LONGEST_PACED_WAIT_NS);
     /* A new rate cancels the debt, or raising a rate that was far too low would not help. */
     if (atomic_exchange(&accounts->rate, rate) != rate)
         accounts->paid_until_ns = 0;
-    before = accounts->paid_until_ns;
-    do
-        after = (before > earliest ? before : earliest) + (int64_t) ((double) bytes / (double) rate * SECOND_NS);
-    while (!atomic_compare_exchange_weak(&accounts->paid_until_ns, &before, after));
-    resume_ns = after;
-    resume_rate = rate;
+    if (rate != 0)
+    {
+        resume_ns = advance(&accounts->paid_until_ns, bytes, rate, INT64_MAX);
+        resume_rate = rate;
+    }
 }
 
 static int64_t
-remaining_ns(void)
+remaining_for_limit_ns(void)
 {
     return resume_rate == limits->wal_rate ? resume_ns - now_ns() : 0;
+}
+
+static int64_t
+remaining_for_pace_ns(void)
+{
+    return paced_rate() != 0 ? paced_ns - now_ns() : 0;
 }
 
 /* Other interrupts do not end a wait, because a session could cause those as often as it likes. */
@@ -95,27 +138,42 @@ is_cancelled(void)
 
 /* Every lightweight lock holds interrupts. The latch is left alone, because the caller may be about to wait on it. */
 static void
-wait_for_rate(void)
+wait_for(int64_t (*remaining_ns)(void), const char *event, _Atomic int64_t *counter, _Atomic int64_t *own_counter)
 {
     uint32_t outer_event = *my_wait_event_info;
     int64_t began = now_ns();
 
     if (remaining_ns() <= 0 || InterruptHoldoffCount != 0 || CritSectionCount != 0 || !IsTransactionState())
         return;
-    *my_wait_event_info = WaitEventExtensionNew("WalRateLimit");
+    *my_wait_event_info = WaitEventExtensionNew(event);
     for (int64_t left = remaining_ns(); left > 0 && !is_cancelled(); left = remaining_ns())
     {
         int64_t ended;
 
         pg_usleep(left / 1000 < NAP_US ? left / 1000 + 1 : NAP_US);
         ended = now_ns();
-        counters->waited_ns += ended - began;
+        *counter += ended - began;
+        if (own_counter != NULL)
+            *own_counter += ended - began;
         began = ended;
     }
     *my_wait_event_info = outer_event;
 }
 
+static void
+wait_for_rate(void)
+{
+    wait_for(remaining_for_limit_ns, "WalRateLimit", &counters->waited_ns, NULL);
+    wait_for(remaining_for_pace_ns, "SnapshotLag", &counters->paced_ns, &pace->waited_ns);
+}
+
 /*** During a statement ***/
+
+static bool
+has_rate(void)
+{
+    return limits->wal_rate != 0 || paced_rate() != 0;
+}
 
 static void
 request_wait_if_due(void)
@@ -123,7 +181,7 @@ request_wait_if_due(void)
     if (uncharged_bytes() < CHUNK_BYTES)
         return;
     charge();
-    if (remaining_ns() >= SHORTEST_WAIT_NS)
+    if (remaining_for_limit_ns() >= SHORTEST_WAIT_NS || remaining_for_pace_ns() >= SHORTEST_WAIT_NS)
     {
         report_requested = true;
         LogMemoryContextPending = true;
@@ -147,7 +205,7 @@ on_timer(int signal_number)
     int saved = errno;
 
     (void) signal_number;
-    if (limits->wal_rate == 0)
+    if (!has_rate())
     {
         accounts->rate = 0;
         set_timer(false);
@@ -165,7 +223,7 @@ watch_wal_rate(void)
 {
     struct sigaction action = {.sa_handler = on_timer, .sa_flags = SA_RESTART};
 
-    if (limits->wal_rate == 0 || !is_limited_in_rate())
+    if (!has_rate() || !is_limited_in_rate())
         return;
     if (watching)
         request_wait_if_due();
@@ -208,6 +266,8 @@ static void
 wait_before_commit(XactEvent event, void *argument)
 {
     (void) argument;
+    if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
+        earlier_bytes = pgWalUsage.wal_bytes;
     if (!watching || (event != XACT_EVENT_PRE_COMMIT && event != XACT_EVENT_PRE_PREPARE) || !is_limited_in_rate())
         return;
     if (GetTopTransactionIdIfAny() == 0 && uncharged_bytes() < CHUNK_BYTES)

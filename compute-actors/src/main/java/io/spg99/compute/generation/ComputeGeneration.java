@@ -142,7 +142,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
-        this.monitor = new ServerMonitor(shared, server);
+        this.monitor = new ServerMonitor(
+                shared, server, context.getSystem().settings().config().getBytes("spg99.compute.slow-writes-at-lag"));
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
         this.slots = new SlotSync(shared, server);

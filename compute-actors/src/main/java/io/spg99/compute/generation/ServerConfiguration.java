@@ -43,6 +43,7 @@ record ServerConfiguration(
         put(pgdata, "postgresql.auto.conf", "");
         put(pgdata, "standby.signal", "");
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
+        PaceFile.create(pgdata, user);
     }
 
     /** Like {@link #write(Path, String, Profile)}, for a server with logical replication. */

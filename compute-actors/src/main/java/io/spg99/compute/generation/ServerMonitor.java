@@ -2,14 +2,19 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Reports a server's load, statistics and log to the generation's owner, and probes the server on request. */
+/**
+ * Reports a server's load, statistics and log to the generation's owner, and probes the server on request. Each sample
+ * also sets the pace of the server's writes.
+ */
 final class ServerMonitor {
 
     /** Log lines that arrive within this time after the first one are forwarded together. */
@@ -30,7 +35,12 @@ final class ServerMonitor {
     /** The end of the newest known snapshot; zero before the first. */
     private Lsn snapshot = Lsn.ZERO;
 
-    ServerMonitor(GenerationContext context, GenerationServer server) {
+    private final SlowedWrites slowed = new SlowedWrites();
+    private Pacing pacing;
+
+    /** @param lagBound see {@link WritePace} */
+    ServerMonitor(GenerationContext context, GenerationServer server, long lagBound) {
+        this.pacing = Pacing.of(lagBound);
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
@@ -43,6 +53,7 @@ final class ServerMonitor {
 
     /** Forwards the rest of the log and cancels the timers. */
     void stop() {
+        slowed.rest(context.now()).ifPresent(this::log);
         forwardLog();
         context.timers().cancel(Timer.SAMPLE);
         context.timers().cancel(Timer.FORWARD_LOG);
@@ -68,11 +79,14 @@ final class ServerMonitor {
             Lsn newest = snapshot;
             WriterAddress address = server.address();
             Optional<ServerUsage> previous = usage;
+            Pacing before = pacing;
+            Instant now = context.now();
             server.process()
                     .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {
+                        Pacing paced = before.apply(node.files().run().pgdata(spec), now, newest);
                         ReadThroughFigures cache = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
-                        return new StepResult.Sampled(ServerUsage.ofTree(process.pid(), previous), cache);
+                        return new StepResult.Sampled(ServerUsage.ofTree(process.pid(), previous), cache, paced);
                     }));
         }
     }
@@ -81,9 +95,12 @@ final class ServerMonitor {
         if (context.isEnding()) {
             return;
         }
+        pacing = sampled.pacing();
+        slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
         usage.ifPresent(now -> {
-            sampleEvery(pollInterval.afterSample(now.cpu()));
+            // A slowed server may use almost no CPU, and its rate must be renewed.
+            sampleEvery(pacing.rate() > 0 ? pollInterval.reset() : pollInterval.afterSample(now.cpu()));
             ReadThroughFigures cache = sampled.cache();
             context.owner()
                     .tell(new GenerationEvent.Load(
@@ -119,6 +136,10 @@ final class ServerMonitor {
         for (List<LogLine> lines = logs.take(spec); !lines.isEmpty(); lines = logs.take(spec)) {
             context.owner().tell(new GenerationEvent.Logged(spec.generation(), lines));
         }
+    }
+
+    private void log(LogLine line) {
+        context.owner().tell(new GenerationEvent.Logged(spec.generation(), List.of(line)));
     }
 
     private void sampleEvery(Duration interval) {

@@ -11,15 +11,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Counts what the limits have done in all servers of a node. The servers add to a file of two 64-bit integers in the
- * machine's byte order: refused writes, and nanoseconds of waiting. Each start of the node creates a new file.
+ * Counts what the limits have done in all servers of a node. The servers add to a file of three 64-bit integers in the
+ * machine's byte order: refused writes, and the nanoseconds of waiting for the WAL rate and for snapshots. Each start of
+ * the node creates a new file.
  */
 public final class LimitCounters {
 
     /** Servers find it relative to their data directory. */
     public static final String FILE = ".limit-counters";
 
-    private static final int BYTES = 2 * Long.BYTES;
+    private static final int BYTES = 3 * Long.BYTES;
     private static final double NANOS_PER_SECOND = 1e9;
 
     private LimitCounters() {}
@@ -43,6 +44,10 @@ public final class LimitCounters {
                     .register(meters);
             FunctionCounter.builder("spg99.wal.rate.wait.seconds", shared, unused -> shared.get(1) / NANOS_PER_SECOND)
                     .description("time that sessions have waited because of max_wal_rate")
+                    .register(meters);
+            FunctionCounter.builder(
+                            "spg99.snapshot.lag.wait.seconds", shared, unused -> shared.get(2) / NANOS_PER_SECOND)
+                    .description("time that large transactions have waited because snapshots lagged behind")
                     .register(meters);
         }
     }

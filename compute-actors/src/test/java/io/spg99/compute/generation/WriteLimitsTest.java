@@ -4,13 +4,16 @@ import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.limit.WriteLimits;
+import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.Slow;
@@ -29,7 +32,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,7 +48,9 @@ import org.postgresql.PGConnection;
 @Slow
 class WriteLimitsTest {
 
-    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final ActorTestKit KIT =
+            ActorTestKit.create(ConfigFactory.parseString("spg99.compute.slow-writes-at-lag = 1MiB")
+                    .withFallback(ConfigFactory.load("application-test")));
 
     private static final long MB = 1_000_000;
 
@@ -266,6 +273,69 @@ class WriteLimitsTest {
             logged = generation.owner.receiveMessage().toString();
             assertFalse(logged.contains("memory contexts") || logged.contains("blocks;"), logged);
         }
+    }
+
+    @Test
+    void givenSnapshotsThatLag_thenLargeTransactionsWaitOnlyWhileThePageserverMakesProgress() throws Exception {
+        TestDatabase lagging = new TestDatabase(KIT);
+        TestDatabase.Run lagged = lagging.start(2);
+        WriterAddress address = lagged.configured().writer();
+        Path pace = lagging.run.resolve(lagging.id).resolve("2").resolve(PaceFile.NAME);
+        try (Connection bulk = lagging.connect(address);
+                Connection small = lagging.connect(address);
+                Connection agent = AgentSession.open(address.socket().orElseThrow())) {
+            run(bulk, "CREATE TABLE t (id int, body text) WITH (autovacuum_enabled = off)");
+            // Without a new snapshot, several times the bound is written without a wait.
+            for (int i = 0; i < 2; i++) {
+                run(bulk, "INSERT INTO t " + ROWS.formatted(20_000));
+                run(agent, "CHECKPOINT");
+                lagged.await(GenerationEvent.Load.class);
+            }
+            assertArrayEquals(new byte[3 * Long.BYTES], Files.readAllBytes(pace));
+
+            // A snapshot that gains so little makes the rate the lowest one.
+            AtomicLong gained = new AtomicLong();
+            Runnable progress = () -> lagged.actor.tell(
+                    new GenerationCommand.SnapshotPublished(lagging.base.end().plus(gained.addAndGet(8))));
+            await(() -> {
+                progress.run();
+                return word(pace, 0) > 0;
+            });
+            String pid = ask(bulk, "SELECT pg_backend_pid()");
+            FutureTask<Boolean> load = new FutureTask<>(() -> {
+                run(bulk, "INSERT INTO t SELECT generate_series(1, 5000000), repeat('x', 200)");
+                return true;
+            });
+            Thread.ofPlatform().daemon().start(load);
+            await(() -> {
+                progress.run();
+                return ask(small, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SnapshotLag'")
+                        .equals("1");
+            });
+            run(small, "SELECT pg_cancel_backend(" + pid + ")");
+            assertCancelled(load);
+
+            // The load has used the rate up. Together, these transactions are as large as one that would wait.
+            long waited = word(pace, 2);
+            for (int i = 0; i < 5; i++) {
+                run(bulk, "INSERT INTO t " + ROWS.formatted(500));
+                run(small, "INSERT INTO t " + ROWS.formatted(500));
+            }
+            assertEquals(waited, word(pace, 2));
+        }
+        lagged.owner.fishForMessage(
+                HANG,
+                event -> event instanceof GenerationEvent.Logged logged
+                                && logged.lines().getFirst().code().equals(SlowedWrites.CODE)
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
+        assertTrue(lagged.stop().orderly());
+    }
+
+    private static long word(Path file, int index) throws IOException {
+        return ByteBuffer.wrap(Files.readAllBytes(file))
+                .order(ByteOrder.nativeOrder())
+                .getLong(index * Long.BYTES);
     }
 
     /** Returns when the server has the limits. */

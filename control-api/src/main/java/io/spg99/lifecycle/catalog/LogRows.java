@@ -171,6 +171,12 @@ public final class LogRows {
                 .thenApply(List::reversed);
     }
 
+    /** Returns the text of the newest line with this SQLSTATE that the platform itself has logged. */
+    public CompletionStage<Optional<String>> newestOfPlatform(String databaseId, String code) {
+        String select = SELECT + " WHERE database_id = ? AND process = 0 AND code = ? ORDER BY id DESC LIMIT 1";
+        return sql.first(select, row -> row(row).line().message(), databaseId, code);
+    }
+
     /** Number of the last line before a time; without one, of the newest; zero if there is none. */
     public CompletionStage<Long> last(String databaseId, Optional<Instant> before) {
         Conditions wanted = new Conditions().and("database_id = ?", databaseId).andIfPresent("at < ?", before);

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.compute.log.SlowedWrites;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.DatabaseRow;
@@ -23,6 +24,7 @@ import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
 import io.spg99.settings.DatabaseSetting;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -172,8 +174,17 @@ final class DatabaseRoutes {
         return findEvenIfOutdated(catalog, request)
                 .thenCompose(this::describe)
                 .thenCompose(reply -> Applied.of(catalog, reply))
-                .thenCompose(applied ->
-                        awake.of(applied.view()).thenCompose(field -> answers.of(StatusCodes.OK, applied, field)));
+                .thenCompose(applied -> liveFields(applied.view(), awake)
+                        .thenCompose(fields -> answers.of(StatusCodes.OK, applied, fields)));
+    }
+
+    private CompletionStage<Map<String, Object>> liveFields(DatabaseView view, AwakeField awake) {
+        return awake.of(view)
+                .thenCombine(catalog.logs().newestOfPlatform(view.id(), SlowedWrites.CODE), (causes, slowed) -> {
+                    Map<String, Object> fields = new LinkedHashMap<>(causes);
+                    slowed.ifPresent(text -> fields.put("writes_slowed", text));
+                    return fields;
+                });
     }
 
     /** The catalog lists a new database before its actor knows it. */

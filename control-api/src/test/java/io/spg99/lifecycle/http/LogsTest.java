@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.compute.log.LogLine;
+import io.spg99.compute.log.SlowedWrites;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;
@@ -91,6 +92,22 @@ class LogsTest {
         assertEquals("attachment; filename=\"acme-read.log\"", file.header("Content-Disposition"));
         assertEquals(400, api.get(path("read") + "?format=xml").status());
         assertEquals(400, api.get(path("read") + "?since=yesterday").status());
+    }
+
+    @Test
+    void givenLinesAboutSlowedWrites_thenTheDatabaseShowsTheNewestOfThePlatform() throws Exception {
+        String id = database("slowed");
+        assertEquals("", api.get("/v2/tenants/acme/dbs/slowed").text("writes_slowed"));
+
+        log(
+                id,
+                new LogLine(NOON, "LOG", SlowedWrites.CODE, 0, "earlier"),
+                new LogLine(NOON, "LOG", SlowedWrites.CODE, 0, "later"),
+                new LogLine(NOON, "ERROR", SlowedWrites.CODE, 7, "of a session"));
+        Iterator<JsonNode> followed = follow(path("slowed") + "?follow=true&since=" + NOON);
+        IntStream.range(0, 3).forEach(i -> followed.next());
+
+        assertEquals("later", api.get("/v2/tenants/acme/dbs/slowed").text("writes_slowed"));
     }
 
     @Test

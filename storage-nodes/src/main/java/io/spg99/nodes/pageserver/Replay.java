@@ -51,6 +51,9 @@ final class Replay implements AutoCloseable {
     /** The generation that wrote the last WAL to be replayed. */
     private int generation;
 
+    private long walBytes;
+    private ReplayBuffers.@Nullable Grant buffers;
+
     private boolean readsAhead;
     private boolean discardsLater;
 
@@ -125,6 +128,7 @@ final class Replay implements AutoCloseable {
         move(fetched, pgWal);
         WalHistory history = whole.upTo(end);
         generation = history.last().generation();
+        walBytes = end.minus(before.redo());
         renameLast(pgWal, whole, history, segmentSize, end);
         PgWalDirectory wal =
                 new PgWalDirectory(pgWal, before.systemIdentifier(), segmentSize, history, before.walStart(), end);
@@ -140,6 +144,9 @@ final class Replay implements AutoCloseable {
 
     /** The arguments are more lines of postgresql.conf, and the contents of pg_hba.conf and pg_ident.conf. */
     void configure(String ownSettings, String hba, String ident) throws IOException {
+        if (buffers == null) {
+            buffers = ReplayBuffers.OF_NODE.take(walBytes, shared.settings().sharedBuffersMb());
+        }
         put("postgresql.conf", """
                 # Written for one replay.
                 listen_addresses = ''
@@ -172,7 +179,7 @@ final class Replay implements AutoCloseable {
                 log_line_prefix = '[%%p] %%b '
                 log_timezone = 'UTC'
                 lc_messages = 'C'
-                """.formatted(generation, shared.settings().sharedBuffersMb()) + ownSettings);
+                """.formatted(generation, buffers.megabytes()) + ownSettings);
         put("postgresql.auto.conf", "");
         put("pg_hba.conf", hba);
         put("pg_ident.conf", ident);
@@ -242,6 +249,10 @@ final class Replay implements AutoCloseable {
                 files.close();
             }
         } finally {
+            if (buffers != null) {
+                buffers.release().run();
+                buffers = null;
+            }
             try {
                 PostgresProcess.removeRemains(pgdata);
                 if (discardsLater) {

@@ -1,0 +1,25 @@
+package io.spg99.nodes.pageserver;
+
+import static io.spg99.nodes.pageserver.ReplayBuffers.LARGE_MB;
+import static io.spg99.nodes.pageserver.ReplayBuffers.LONG_REPLAY_BYTES;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class ReplayBuffersTest {
+
+    private final ReplayBuffers buffers = new ReplayBuffers();
+
+    @Test
+    void givenSeveralReplays_thenOnlyOneLongOneAtATimeHasLargeBuffers() {
+        assertEquals(64, buffers.take(LONG_REPLAY_BYTES - 1, 64).megabytes());
+
+        ReplayBuffers.Grant first = buffers.take(LONG_REPLAY_BYTES, 64);
+        assertEquals(LARGE_MB, first.megabytes());
+        buffers.take(LONG_REPLAY_BYTES, 64).release().run();
+        assertEquals(64, buffers.take(LONG_REPLAY_BYTES, 64).megabytes());
+
+        first.release().run();
+        assertEquals(LARGE_MB, buffers.take(LONG_REPLAY_BYTES, 64).megabytes());
+    }
+}

@@ -15,6 +15,7 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "BENCHMARK",
         subcommands = {
             BackupBench.class,
+            BigBench.class,
             BranchBench.class,
             CatalogBench.class,
             ClientsBench.class,

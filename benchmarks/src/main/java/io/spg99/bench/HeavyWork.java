@@ -52,10 +52,10 @@ final class HeavyWork {
             Side ours = new Side(database.pgbench(), database::connect, ProcessorTime.all(dev));
             server.useTls(PlatformPki.open(directory.resolve("pki"), Clock.systemUTC())
                     .gatewayServer(List.of("127.0.0.1")));
-            server.set("shared_buffers", sharedBuffers(ours));
+            server.set("shared_buffers", sharedBuffers(database));
             server.start();
             Side stock = new Side(new PgBench("stock", server.login()), server::connect, processes(server));
-            awaitIdle(ours);
+            awaitIdle(ours.processes());
             for (int round = 1; round <= rounds; round++) {
                 String name = "round " + round + (round == 1 ? " (new JVM)" : "");
                 compare(
@@ -68,8 +68,8 @@ final class HeavyWork {
         }
     }
 
-    private static String sharedBuffers(Side side) throws SQLException {
-        try (Connection connection = side.login().connect()) {
+    static String sharedBuffers(Parent database) throws SQLException {
+        try (Connection connection = database.connect()) {
             return Queries.one(connection, "SHOW shared_buffers", Queries.TEXT);
         }
     }
@@ -112,18 +112,17 @@ final class HeavyWork {
         step.run(side);
         long took = System.nanoTime() - began;
         long clientUsed = ProcessorTime.of(client) - clientBefore;
-        awaitIdle(side);
+        awaitIdle(side.processes());
         return new Cost(took / 1e9, (ProcessorTime.of(side.processes()) - servers + clientUsed) / 1e9);
     }
 
-    private static void awaitIdle(Side side) throws IOException, InterruptedException {
-        List<ProcessorTime.Reading> used = List.of(() -> ProcessorTime.of(side.processes()));
+    static void awaitIdle(ProcessorTime.Group servers) throws IOException, InterruptedException {
+        List<ProcessorTime.Reading> used = List.of(() -> ProcessorTime.of(servers));
         for (int check = 0; check < MOST_IDLE_CHECKS; check++) {
             if (ProcessorTime.cores(IDLE_SECONDS, used).getFirst() < IDLE_CORES) {
                 return;
             }
         }
-        throw new IllegalStateException(
-                "the servers do not become idle: server=" + side.pgbench().name());
+        throw new IllegalStateException("the servers do not become idle");
     }
 }

@@ -52,6 +52,12 @@ final class PgBenchTables {
 
     /** @param connection to the database of {@code pgbench} */
     static void fill(PgBench pgbench, Connection connection, int accounts) throws IOException, SQLException {
+        load(pgbench, connection, accounts);
+        pgbench.initialize("vp");
+    }
+
+    /** Like {@link #fill}, but makes no indexes. */
+    static void load(PgBench pgbench, Connection connection, int accounts) throws IOException, SQLException {
         int scale = scale(accounts);
         pgbench.initialize("dt");
         try (Statement statement = connection.createStatement()) {
@@ -65,7 +71,6 @@ final class PgBenchTables {
             copyAccounts(copies.copyIn("COPY pgbench_accounts FROM STDIN (FREEZE)"), accounts);
             connection.commit();
         }
-        pgbench.initialize("vp");
     }
 
     /** Reads one account. Only a complete copy has the last one. */

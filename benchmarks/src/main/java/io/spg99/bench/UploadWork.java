@@ -46,9 +46,14 @@ final class UploadWork {
     private final PlatformParent database;
 
     UploadWork(String name, DevProcess dev, int megabytes) {
+        this(name, dev, new PlatformParent(dev, dev.get("database"), megabytes * ROWS_PER_MEGABYTE));
+    }
+
+    /** @param database the demo database */
+    UploadWork(String name, DevProcess dev, PlatformParent database) {
         this.name = name;
         this.dev = dev;
-        this.database = new PlatformParent(dev, dev.get("database"), megabytes * ROWS_PER_MEGABYTE);
+        this.database = database;
     }
 
     /** @param script a new file */
@@ -61,9 +66,7 @@ final class UploadWork {
                 "ALTER TABLE pgbench_accounts ADD PRIMARY KEY (aid)",
                 "VACUUM (FREEZE, ANALYZE) pgbench_accounts");
         database.rest();
-        Files.writeString(script, update(ROWS_PER_COMMIT));
-        Uploads uploads = watch(new FutureTask<>(() -> database.pgbench()
-                .run(2, duration, List.of("--rate=" + Math.ceilDiv(rate, ROWS_PER_COMMIT), "--file=" + script))));
+        Uploads uploads = watch(new FutureTask<>(() -> updateRows(database.pgbench(), rate, duration, script)));
         database.rest();
         write(uploads.meanLag());
         Duration branch = database.copyToFirstRow();
@@ -79,6 +82,18 @@ final class UploadWork {
                 "%s: after the mean lag of %.0f MB, a branch took %d ms and a crash %d ms%n",
                 name, uploads.meanLag() / 1e6, branch.toMillis(), crash.toMillis());
         return new Result(uploads.ratio(), branch, crash);
+    }
+
+    /** Runs updates of the existing accounts, and returns the bytes that they upload for each byte of WAL. */
+    double ratio(FutureTask<?> updates) throws Exception {
+        return watch(updates).ratio();
+    }
+
+    /** Updates {@code rate} random accounts a second on any server, and returns how many it has updated. */
+    long updateRows(PgBench server, int rate, Duration duration, Path script) throws IOException {
+        Files.writeString(script, update(ROWS_PER_COMMIT));
+        List<String> options = List.of("--rate=" + Math.ceilDiv(rate, ROWS_PER_COMMIT), "--file=" + script);
+        return (long) server.run(2, duration, options).ends().size() * ROWS_PER_COMMIT;
     }
 
     private String update(int rows) {
@@ -164,7 +179,7 @@ final class UploadWork {
         }
     }
 
-    private static Lsn walEnd(Connection connection) throws SQLException {
+    static Lsn walEnd(Connection connection) throws SQLException {
         return Lsn.parse(
                 Statements.column(connection, "SELECT pg_current_wal_lsn()").getFirst());
     }

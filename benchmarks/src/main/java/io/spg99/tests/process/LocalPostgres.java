@@ -269,15 +269,22 @@ public final class LocalPostgres implements AutoCloseable {
 
     /** Fast shutdown, and waits for it. */
     public void stop() throws IOException {
+        stop(PostgresProcess.Stop.FAST);
+    }
+
+    /** Immediate shutdown, and waits for it. The next start replays the WAL since the last checkpoint. */
+    public void crash() throws IOException {
+        stop(PostgresProcess.Stop.IMMEDIATE);
+    }
+
+    private void stop(PostgresProcess.Stop how) throws IOException {
         PostgresProcess running = server;
         if (running == null) {
             return;
         }
         server = null;
         try {
-            running.stop(PostgresProcess.Stop.FAST, LIMIT)
-                    .toCompletableFuture()
-                    .get(LIMIT.toSeconds(), TimeUnit.SECONDS);
+            running.stop(how, LIMIT).toCompletableFuture().get(LIMIT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException | InterruptedException e) {
             throw new IOException("the local PostgreSQL did not stop", e);
         }

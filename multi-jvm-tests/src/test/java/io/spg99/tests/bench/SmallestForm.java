@@ -122,6 +122,18 @@ enum SmallestForm {
             # tps; transactions took # ms (median), # ms (p99) and # ms (longest)
             snapshot lag: median # MB, largest # MB, last # MB"""),
 
+    BIG(Subject.STORAGE, "big --size 1MB --half-compressible --clients 1 --seconds 0 --rate 100 --no-wait", """
+            scale 1, profile L2, disk cache of # MiB
+            load stock # s SPG99 # s ratio #
+            vacuum and index stock # s SPG99 # s ratio #
+            scan stock # s SPG99 # s ratio #
+            select-only stock # tps SPG99 # tps ratio #
+            TPC-B stock # tps SPG99 # tps ratio #
+            scan after a wake stock # s SPG99 # s ratio #
+            upload for each update stock # bytes SPG99 # bytes ratio #
+            # bytes were uploaded for each byte of WAL
+            crash at the end of a load stock # s SPG99 # s ratio #
+            # MB of WAL were in no snapshot"""),
     BRANCH(
             Subject.COPIES,
             "branch --size 1MB --small-size 1MB --rounds 1 --clients 1 --think-time 50 --seconds 1 --together 2"

@@ -54,14 +54,15 @@ record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double 
         if (!newest.isAfter(snapshot)) {
             return new WritePace(bound, snapshot, later, speed, expectedBy);
         }
-        if (snapshot.equals(Lsn.ZERO) || later.isEmpty()) {
+        // A Pageserver that has caught up slows nothing, unless it has caught up only because the writer was slowed.
+        if (snapshot.equals(Lsn.ZERO) || (later.isEmpty() && rate(now) == 0)) {
             return new WritePace(bound, newest, later, 0, Instant.EPOCH);
         }
         // A snapshot ends at the newest checkpoint, so the work on it began just before the next checkpoint.
-        double seconds =
-                Math.max(1, Duration.between(later.getFirst().seenAt(), now).toMillis() / 1e3);
+        Instant began = (later.isEmpty() ? checkpoints.getLast() : later.getFirst()).seenAt();
+        double seconds = Math.max(1, Duration.between(began, now).toMillis() / 1e3);
         double measured = newest.minus(snapshot) / seconds;
-        double needed = later.getLast().position().minus(newest) / measured;
+        double needed = (later.isEmpty() ? bound : later.getLast().position().minus(newest)) / measured;
         long wait = Math.min(LONGEST_WAIT.toSeconds(), SHORTEST_WAIT.toSeconds() + (long) (2 * needed));
         return new WritePace(bound, newest, later, measured, now.plusSeconds(wait));
     }

@@ -56,6 +56,15 @@ class WritePaceTest {
     }
 
     @Test
+    void givenASlowedWriter_whenASnapshotHasItsLastCheckpoint_thenTheLoadIsSlowedAgainAtTheBound() {
+        makeSnapshotOf400In10Seconds();
+        assertEquals(10, sample(11, 1599, 400));
+
+        assertEquals(0, sample(21, 1599, 1600));
+        assertEquals(120, sample(25, 1600 + BOUND * 3 / 2, 1600));
+    }
+
+    @Test
     void givenAVerySlowPageserver_thenTheRateHasAFloorAndEndsInTime() {
         sample(0, 2000, 0);
 

@@ -3,7 +3,9 @@ package io.spg99.client;
 import io.spg99.settings.Plural;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
@@ -60,13 +62,16 @@ final class NodeCommands {
                         .examples("db3"));
     }
 
-    /** The zone, the room and the obstacle to a drain have a column only if a node has one. */
+    /** The zone, the room, the disk and the obstacle to a drain have a column only if a node has one. */
     private static void list(Call call) {
         Json answer = call.api().get("/v2/nodes");
         Json room = answer.get("room");
+        Map<String, Json> disks = call.output().isTable() ? disks(call) : Map.of();
         // Scripts expect a JSON array, so each of its items carries the cluster's room.
         List<Json> nodes = answer.items("items").stream()
                 .map(node -> room.isNull() ? node : node.with("cluster_room", room))
+                .map(node ->
+                        disks.containsKey(node.text("name")) ? node.with("disk", disks.get(node.text("name"))) : node)
                 .toList();
         List<String> columns = new ArrayList<>(List.of(COLUMNS));
         if (nodes.stream().anyMatch(node -> !node.isNull("zone"))) {
@@ -75,6 +80,10 @@ final class NodeCommands {
         if (!room.isNull()) {
             columns.addAll(List.of("MEMORY=room.size_bytes", "ROOM=room.left_bytes"));
         }
+        if (nodes.stream().anyMatch(node -> !node.isNull("disk"))) {
+            columns.addAll(
+                    List.of("CACHE=disk.cache_bytes", "BORROWED=disk.borrowed_bytes", "DISK-FREE=disk.free_bytes"));
+        }
         if (nodes.stream().anyMatch(node -> !node.isNull("drain_obstacle"))) {
             columns.add("OBSTACLE=drain_obstacle");
         }
@@ -82,6 +91,20 @@ final class NodeCommands {
         if (call.output().isTable()) {
             call.output().raw(RoomText.of(room));
         }
+    }
+
+    /** Returns the disks by the name of their node. The nodes are listed also if their disks cannot be read. */
+    private static Map<String, Json> disks(Call call) {
+        Map<String, Json> disks = new HashMap<>();
+        try {
+            call.api()
+                    .get("/v2/nodes/storage")
+                    .items("compute_disks")
+                    .forEach(disk -> disks.put(disk.text("name"), disk));
+        } catch (Failure e) {
+            return Map.of();
+        }
+        return disks;
     }
 
     static List<Json> nodes(Call call) {

@@ -123,6 +123,20 @@ class NodeCommandsTest {
         assertTrue(nodesWith(0, 0, 0, "unknown").endsWith("\nNo compute node takes databases.\n"));
     }
 
+    @Test
+    void theListShowsTheDisksOfTheComputeNodes() {
+        platform.answers.put(
+                "/v2/nodes", new Api.Answer(200, "{\"items\": [{\"name\": \"db1\"}, {\"name\": \"gw\"}]}"));
+        platform.answers.put("/v2/nodes/storage", new Api.Answer(200, """
+                {"compute_disks": [{"name": "db1", "free_bytes": 17000000000, "cache_bytes": 9000000000, "borrowed_bytes": 0}]}
+                """));
+        assertEquals("""
+                NAME  STATE  ROLES  ADDRESS  VERSION  DATABASES  DRAINED  SINCE  CACHE   BORROWED  DISK-FREE
+                db1   -      -      -        -        -          -        -      9.0 GB  0 B       17.0 GB
+                gw    -      -      -        -        -          -        -      -       -         -
+                """, platform.run("nodes").out());
+    }
+
     private Outcome dsn(String form) {
         return platform.run("dsn", "acme/shop", "--all-gateways", "--as", form);
     }

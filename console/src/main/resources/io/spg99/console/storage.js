@@ -20,7 +20,12 @@ import './words-cluster.js';
  * @property {number} bucket_reads
  * @property {number} bucket_read_seconds
  * @property {number} bucket_requests
+ * @property {number} block_cache_bytes
+ * @property {number} borrowed_bytes
+ * @property {number} disk_free_bytes
  */
+
+/** @typedef {{name: string, free_bytes: number, cache_bytes: number, borrowed_bytes: number}} ComputeDisk */
 
 /** @typedef {(field: Exclude<keyof NodeStorage, 'name'>) => number} Sum adds one field over some nodes */
 
@@ -47,6 +52,8 @@ const COLUMNS = [
   { name: 'pages_from_pageserver', text: (sum) => meanTime(sum('pageserver_read_seconds'), sum('pageserver_reads')) },
   { name: 'pages_from_bucket', text: (sum) => meanTime(sum('bucket_read_seconds'), sum('bucket_reads')) },
   { name: 'pages_requests', text: (sum) => count(sum('bucket_requests')) },
+  { name: 'pages_block_cache', text: (sum) => (sum('block_cache_bytes') ? `${size(sum('block_cache_bytes'))} (${size(sum('borrowed_bytes'))})` : '–') },
+  { name: 'pages_disk_free', text: (sum) => (sum('disk_free_bytes') + sum('block_cache_bytes') ? size(sum('disk_free_bytes')) : '–') },
 ];
 
 /** @param {string} title @param {NodeStorage[]} nodes */
@@ -77,7 +84,12 @@ export class StoragePage {
 
   async load() {
     try {
-      this.nodes = (await get('/v2/nodes/storage')).items;
+      /** @type {{items: NodeStorage[], compute_disks?: ComputeDisk[]}} */
+      const { items, compute_disks: disks = [] } = await get('/v2/nodes/storage');
+      this.nodes = items.map((node) => {
+        const disk = disks.find(({ name }) => name === node.name);
+        return { ...node, block_cache_bytes: disk?.cache_bytes ?? 0, borrowed_bytes: disk?.borrowed_bytes ?? 0, disk_free_bytes: disk?.free_bytes ?? 0 };
+      });
       this.problem = undefined;
     } catch (error) {
       this.problem = error;

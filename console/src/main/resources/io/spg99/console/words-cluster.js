@@ -101,6 +101,8 @@ const CLUSTER_WORDS = {
     pages_from_pageserver: 'Read from a Pageserver',
     pages_from_bucket: 'Read from the bucket',
     pages_requests: 'Requests to object storage',
+    pages_block_cache: 'Block caches (borrowed)',
+    pages_disk_free: 'Free on their disk',
     pages_hint:
       'Values are totals since each node started. A read is shown with its mean time and its count. ' + 'A platform over a local directory has no page cache.',
   },
@@ -201,6 +203,8 @@ const CLUSTER_WORDS = {
     pages_all_nodes: 'Все узлы',
     pages_hit_ratio: 'Попадания в кэш страниц',
     pages_cache_size: 'Размер кэша / предел',
+    pages_block_cache: 'Кэши блоков (сверх доли)',
+    pages_disk_free: 'Свободно на их диске',
     pages_from_pageserver: 'Чтение с Pageserver',
     pages_from_bucket: 'Чтение из бакета',
     pages_requests: 'Запросы к объектному хранилищу',

@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.spg99.cluster.health.HealthSettings;
 import io.spg99.cluster.input.UserError;
 import io.spg99.cluster.pki.Identities;
 import io.spg99.compute.capacity.CapacityMetrics;
@@ -144,6 +145,8 @@ public final class Computes {
         Optional<ReadThroughCaches> caches = ReadThroughCaches.open(
                 binaries.platformLibraries(), run.resolve(".readthrough"), user, ReadThroughSettings.DEFAULT, meters);
         caches.ifPresent(running -> resources.addFirst(running));
+        HealthSettings.FreeSpace nearlyFull = HealthSettings.from(config).diskNearlyFull();
+        caches.ifPresent(running -> running.shareDisk(config, run, nearlyFull::onDiskOf));
         ComputeNode compute = new ComputeNode(
                 binaries,
                 user,

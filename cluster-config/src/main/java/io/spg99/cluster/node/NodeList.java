@@ -8,6 +8,7 @@ import io.spg99.lifecycle.http.ClusterNodes.Change;
 import io.spg99.lifecycle.http.ClusterNodes.Changed;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
+import io.spg99.lifecycle.http.ComputeDisk;
 import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -163,6 +164,11 @@ final class NodeList implements ClusterNodes {
     @Override
     public CompletionStage<List<NodeStorage>> storage() {
         return StorageReporter.askAll(system);
+    }
+
+    @Override
+    public CompletionStage<List<ComputeDisk>> computeDisks() {
+        return StorageReporter.askDisks(system);
     }
 
     /** The {@code host:port} of the nodes that an operator has removed. */

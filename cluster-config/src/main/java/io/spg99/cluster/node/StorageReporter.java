@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Statistic;
 import io.micrometer.core.instrument.Timer;
 import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
+import io.spg99.lifecycle.http.ComputeDisk;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs on each node that uses object storage, and reports that node's metrics of the page cache, page reads and bucket
@@ -35,7 +37,8 @@ final class StorageReporter {
 
     record Request(ActorRef<Report> replyTo) implements NodeMessage {}
 
-    record Report(NodeStorage storage) implements NodeMessage {}
+    /** @param disk null if the node runs no databases, and from an earlier release */
+    record Report(NodeStorage storage, @Nullable ComputeDisk disk) implements NodeMessage {}
 
     private StorageReporter() {}
 
@@ -43,33 +46,54 @@ final class StorageReporter {
         return Behaviors.setup(context -> {
             context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
             return Behaviors.receiveMessage(request -> {
-                request.replyTo().tell(new Report(read(node, meters)));
+                request.replyTo().tell(new Report(read(node, meters), disk(node, meters)));
                 return Behaviors.same();
             });
         });
     }
 
-    /** The reports of all nodes that answer in time, by name. */
     static CompletionStage<List<NodeStorage>> askAll(ActorSystem<?> system) {
+        return reports(system).thenApply(all -> all.map(Report::storage).toList());
+    }
+
+    static CompletionStage<List<ComputeDisk>> askDisks(ActorSystem<?> system) {
+        return reports(system)
+                .thenApply(all ->
+                        all.flatMap(report -> Stream.ofNullable(report.disk())).toList());
+    }
+
+    /** The reports of all nodes that answer in time, by name. */
+    private static CompletionStage<Stream<Report>> reports(ActorSystem<?> system) {
         return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
                         system.receptionist(),
                         replyTo -> Receptionist.find(KEY, replyTo),
                         ANSWER_LIMIT,
                         system.scheduler())
                 .thenCompose(listing -> {
-                    CompletionStage<Stream<NodeStorage>> all = completedStage(Stream.empty());
+                    CompletionStage<Stream<Report>> all = completedStage(Stream.empty());
                     for (ActorRef<Request> reporter : listing.getServiceInstances(KEY)) {
                         all = all.thenCombine(ask(system, reporter), Stream::concat);
                     }
                     return all;
                 })
-                .thenApply(all ->
-                        all.sorted(Comparator.comparing(NodeStorage::name)).toList());
+                .thenApply(all -> all.sorted(
+                        Comparator.comparing(report -> report.storage().name())));
     }
 
-    private static CompletionStage<Stream<NodeStorage>> ask(ActorSystem<?> system, ActorRef<Request> reporter) {
+    private static CompletionStage<Stream<Report>> ask(ActorSystem<?> system, ActorRef<Request> reporter) {
         return AskPattern.<Request, Report>ask(reporter, Request::new, ANSWER_LIMIT, system.scheduler())
-                .handle((report, failure) -> failure == null ? Stream.of(report.storage()) : Stream.empty());
+                .handle((report, failure) -> failure == null ? Stream.of(report) : Stream.empty());
+    }
+
+    private static @Nullable ComputeDisk disk(String node, MeterRegistry meters) {
+        String free = "spg99.read.through.disk.free.bytes";
+        return meters.find(free).gauge() == null
+                ? null
+                : new ComputeDisk(
+                        node,
+                        count(meters, free),
+                        count(meters, "spg99.read.through.resident.bytes"),
+                        count(meters, "spg99.read.through.borrowed.bytes"));
     }
 
     private static NodeStorage read(String node, MeterRegistry meters) {

@@ -32,6 +32,10 @@ record AgentStatus(
                 spec.generation(), profile.name(), timeline, snapshot, profile.cacheLimitBytes(), figures);
     }
 
+    AgentStatus withCacheLimit(long bytes) {
+        return new AgentStatus(generation, profile, timeline, snapshot, bytes, cache);
+    }
+
     String json() {
         return String.format(
                 Locale.ROOT,

@@ -60,6 +60,7 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
     /** Writes all files but the WAL. Blocks. */
     void writeDataFiles(GenerationSpec spec, StartFiles.Chosen files) throws IOException {
         files.lay(run.pgdata(spec));
+        images.allowBorrowing(run.pgdata(spec), spec.profile().name());
         if (spec.logical()) {
             Keeper.write(run.pgdata(spec), spec.base().start(), user);
         }
@@ -137,8 +138,19 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
     ReadThroughFigures writeStatus(GenerationSpec spec, Lsn snapshot) throws IOException {
         Path pgdata = run.pgdata(spec);
         Optional<ReadThroughFigures> cache = images.cache(pgdata);
-        AgentStatus.of(spec, snapshot, cache).write(pgdata);
+        AgentStatus status = AgentStatus.of(spec, snapshot, cache);
+        images.cacheLimit(pgdata)
+                .map(limit -> status.withCacheLimit(limit.bytes()))
+                .orElse(status)
+                .write(pgdata);
         return cache.orElse(ReadThroughFigures.NONE);
+    }
+
+    /** Returns how many of the server's evictions a larger profile could have avoided. */
+    long evictedNearShare(GenerationSpec spec) {
+        return images.cacheLimit(run.pgdata(spec))
+                .map(StartFiles.CacheLimit::evictedNearShare)
+                .orElse(0L);
     }
 
     /** Changes the limits of the running server. Blocks briefly. */

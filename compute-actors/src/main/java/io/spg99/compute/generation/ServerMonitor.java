@@ -86,7 +86,11 @@ final class ServerMonitor {
                         Pacing paced = before.apply(node.files().run().pgdata(spec), now, newest);
                         ReadThroughFigures cache = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
-                        return new StepResult.Sampled(ServerUsage.ofTree(process.pid(), previous), cache, paced);
+                        return new StepResult.Sampled(
+                                ServerUsage.ofTree(process.pid(), previous),
+                                cache,
+                                paced,
+                                node.files().evictedNearShare(spec));
                     }));
         }
     }
@@ -104,7 +108,7 @@ final class ServerMonitor {
             ReadThroughFigures cache = sampled.cache();
             context.owner()
                     .tell(new GenerationEvent.Load(
-                            spec.generation(), now.cpu(), now.memory(), cache.misses(), cache.evictedBlocks()));
+                            spec.generation(), now.cpu(), now.memory(), cache.misses(), sampled.evictedNearShare()));
         });
     }
 

@@ -22,7 +22,8 @@ sealed interface StepResult {
 
     record Verified(WriterAddress writer) implements StepResult {}
 
-    record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache, Pacing pacing) implements StepResult {}
+    record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache, Pacing pacing, long evictedNearShare)
+            implements StepResult {}
 
     record Measured(GenerationEvent.Figures figures) implements StepResult {}
 

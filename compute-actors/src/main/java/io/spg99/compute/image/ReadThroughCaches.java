@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import io.spg99.storage.file.FileTree;
@@ -15,6 +16,7 @@ import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.readthrough.SharedDisk;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
@@ -45,6 +47,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +100,13 @@ public final class ReadThroughCaches implements AutoCloseable {
 
     private final Map<Path, Cache> caches = new ConcurrentHashMap<>();
     private final Timer fetches;
+    private final SharedDisk disk = new SharedDisk(
+            () -> caches.values().stream().map(cache -> cache.agent).toList());
+
+    /** It is on the disk of the caches. */
+    private volatile Path directory;
+
+    private volatile SoftLimits softLimits = SoftLimits.NONE;
 
     /** Of the directories that have ended: what is counted never falls. */
     private ReadThroughFigures past = ReadThroughFigures.NONE;
@@ -183,10 +193,42 @@ public final class ReadThroughCaches implements AutoCloseable {
         this.shared = new CompanionDirectory(RECORD, "socket", place);
         this.user = user;
         this.settings = settings;
+        this.directory = place;
         this.fetches = ReadThroughMetrics.register(this, meters);
         threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         // A directory may be given up after the end: it is removed all the same, and nothing of it is remembered.
         threads.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+    }
+
+    /**
+     * Lets the caches borrow the free space of the disk from now on. Must be called at most once.
+     *
+     * @param directory  holds the data directories
+     * @param nearlyFull returns for the size of a disk the free space at which health warns, both in bytes
+     */
+    public void shareDisk(Config root, Path directory, LongUnaryOperator nearlyFull) {
+        softLimits = SoftLimits.from(root);
+        this.directory = directory;
+        disk.start(directory, nearlyFull);
+    }
+
+    void allowBorrowing(Path pgdata, String profile) {
+        Cache cache = caches.get(pgdata);
+        if (cache != null && softLimits.includes(profile, cache.limit)) {
+            cache.agent.allowBorrowing();
+        }
+    }
+
+    Optional<StartFiles.CacheLimit> limit(Path pgdata) {
+        return agent(pgdata).map(agent -> new StartFiles.CacheLimit(agent.limit(), agent.evictedNearShare()));
+    }
+
+    SharedDisk disk() {
+        return disk;
+    }
+
+    long freeBytes() {
+        return directory.toFile().getUsableSpace();
     }
 
     /** Makes a directory ready for a server that is started before anybody knows what it will read. */
@@ -276,7 +318,7 @@ public final class ReadThroughCaches implements AutoCloseable {
                 .reduce(past, ReadThroughFigures::plus);
     }
 
-    /** What all caches of this node may hold, in bytes. */
+    /** Returns the sum of the shares and hard limits of this node's caches, in bytes. */
     long limit() {
         return caches.values().stream().mapToLong(cache -> cache.limit).sum();
     }
@@ -531,6 +573,7 @@ public final class ReadThroughCaches implements AutoCloseable {
     /** Ends all agents, and waits a moment for what is being remembered. */
     @Override
     public void close() {
+        disk.close();
         caches.values().forEach(cache -> cache.agent.close());
         localReads.close();
         remoteReads.close();

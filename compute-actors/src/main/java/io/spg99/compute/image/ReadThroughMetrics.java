@@ -38,7 +38,22 @@ final class ReadThroughMetrics {
                 .description("bytes of cached files on the local disk")
                 .register(meters);
         Gauge.builder("spg99.read.through.limit.bytes", caches, ReadThroughCaches::limit)
-                .description("cache size above which blocks are evicted")
+                .description("sum of the caches' shares and hard limits")
+                .register(meters);
+        Gauge.builder(
+                        "spg99.read.through.borrowed.bytes",
+                        caches,
+                        all -> all.disk().borrowedBytes())
+                .description("bytes that caches hold beyond their shares")
+                .register(meters);
+        Gauge.builder(
+                        "spg99.read.through.unused.share.bytes",
+                        caches,
+                        all -> all.disk().unusedShareBytes())
+                .description("bytes that caches can still fetch within their shares")
+                .register(meters);
+        Gauge.builder("spg99.read.through.disk.free.bytes", caches, ReadThroughCaches::freeBytes)
+                .description("free space on the disk of the caches")
                 .register(meters);
         return Timer.builder("spg99.read.through.fetch")
                 .description("duration of one request for up to 64 blocks of a snapshot")

@@ -225,6 +225,16 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
+    public void allowBorrowing(Path pgdata, String profile) {
+        caches.ifPresent(running -> running.allowBorrowing(pgdata, profile));
+    }
+
+    @Override
+    public Optional<CacheLimit> cacheLimit(Path pgdata) {
+        return caches.flatMap(running -> running.limit(pgdata));
+    }
+
+    @Override
     public void bequeath(TimelineBase base, Path pgdata) throws IOException {
         PgControl control = PgControl.read(pgdata);
         if (control.systemIdentifier() == base.systemIdentifier()

@@ -106,6 +106,20 @@ public interface StartFiles {
     /** What the cache of {@code pgdata} has done; empty if nothing of it is read through. */
     Optional<ReadThroughFigures> cache(Path pgdata);
 
+    /** Lets the cache of {@code pgdata} grow while the disk has room, unless its profile's limit is hard. */
+    default void allowBorrowing(Path pgdata, String profile) {}
+
+    /**
+     * @param bytes            above which blocks are evicted now
+     * @param evictedNearShare see {@link io.spg99.storage.readthrough.ReadThrough#evictedNearShare}
+     */
+    record CacheLimit(long bytes, long evictedNearShare) {}
+
+    /** Returns empty if nothing of {@code pgdata} is read through. */
+    default Optional<CacheLimit> cacheLimit(Path pgdata) {
+        return Optional.empty();
+    }
+
     /** Saves the shutdown state of a cleanly stopped writer, whose WAL ends with its shutdown checkpoint. Blocks. */
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
 

@@ -84,6 +84,11 @@ public interface ClusterNodes {
         return completedStage(List.of());
     }
 
+    /** One item for each compute node that reports its disk in time. */
+    default CompletionStage<List<ComputeDisk>> computeDisks() {
+        return completedStage(List.of());
+    }
+
     /**
      * A node's totals since it started. The cache is its Pageserver's. The reads are those of its computes, by where
      * the answer came from. The requests are all that the node sent to object storage.

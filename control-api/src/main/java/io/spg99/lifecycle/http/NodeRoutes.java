@@ -145,7 +145,10 @@ final class NodeRoutes {
     }
 
     private CompletionStage<HttpResponse> storage(ApiRequest request) {
-        return nodes.storage().thenApply(items -> Responses.ok(Map.of("items", items)));
+        return nodes.storage()
+                .thenCombine(
+                        nodes.computeDisks(),
+                        (items, disks) -> Responses.ok(Map.of("items", items, "compute_disks", disks)));
     }
 
     /** A token can admit a control node, which sees all data. Only a key that sees all data may create one. */

@@ -72,6 +72,18 @@ public final class Autoscaler {
             Profile current,
             List<LoadSample> samples,
             Instant now) {
+        return decide(settings, policy, capacity, current, samples, now, true);
+    }
+
+    /** @param cacheCanGrow whether a profile up to {@code max_profile} has a larger cache than the current one */
+    public static Decision decide(
+            AutoscalerSettings settings,
+            Tunables policy,
+            Function<Profile, Capacity> capacity,
+            Profile current,
+            List<LoadSample> samples,
+            Instant now,
+            boolean cacheCanGrow) {
         if (!policy.autoscale()) {
             return stay("autoscale is off");
         }
@@ -84,7 +96,7 @@ public final class Autoscaler {
         List<LoadSample> recent = window(samples, now, settings.upAfter());
         if (isWatched(recent, settings.upAfter())) {
             Use load = usual(recent);
-            String shortage = shortage(settings, recent);
+            String shortage = shortage(settings, recent, cacheCanGrow);
             if (!shortage.isEmpty() || load.share(capacity.apply(current)) >= settings.upAt()) {
                 return up(settings, policy, capacity, current, load, shortage);
             }
@@ -97,7 +109,7 @@ public final class Autoscaler {
     }
 
     /** Describes a resource that was short in the window, whatever the load; empty if none was. */
-    private static String shortage(AutoscalerSettings settings, List<LoadSample> window) {
+    private static String shortage(AutoscalerSettings settings, List<LoadSample> window, boolean cacheCanGrow) {
         // Once is enough: a statement that fails frees its memory, so the load never shows what it needed.
         if (window.stream().anyMatch(LoadSample::outOfMemory)) {
             return "a statement ran out of memory, ";
@@ -105,7 +117,7 @@ public final class Autoscaler {
         if (window.stream().allMatch(sample -> sample.waiting() > 0)) {
             return "clients wait for server connections, ";
         }
-        return window.stream().allMatch(sample -> sample.misses() >= settings.missesAt())
+        return cacheCanGrow && window.stream().allMatch(sample -> sample.misses() >= settings.missesAt())
                 ? "the cache is too small for the data that is read, "
                 : "";
     }

@@ -243,6 +243,17 @@ class AutoscalerTest {
     }
 
     @Test
+    void givenNoProfileWithALargerCache_whenReadsMiss_thenTheProfileStays() {
+        List<LoadSample> samples = new ArrayList<>();
+        for (int second = 0; second <= 90; second++) {
+            samples.add(new LoadSample(START.plusSeconds(second), 0.01, 50, 0, 1000));
+        }
+        Autoscaler.Decision decision = Autoscaler.decide(
+                SETTINGS, ALL, AutoscalerTest::capacity, Profile.L2, samples, START.plusSeconds(90), false);
+        assertEquals(Optional.empty(), decision.profile(), decision::explanation);
+    }
+
+    @Test
     void givenAFullCacheThatMissesAllTheTime_thenUpByOneAndNeverDown() {
         Autoscaler.Decision up = after(9, Profile.L1, 50, 0, 1000);
         assertEquals(Optional.of(Profile.L2), up.profile());

@@ -490,6 +490,7 @@ class ConsoleIT {
         browser.see(".usage td", "demo / app");
         page("#/page_reads");
         browser.see(".storage th", "Page cache hit ratio");
+        browser.see(".storage th", "Block caches (borrowed)");
         browser.see(
                 ".storage td.name",
                 api.get("/v2/nodes").body().at("/items/0/name").asText());

@@ -15,7 +15,11 @@ public record HealthSettings(
     public record FreeSpace(long bytes, double percent) {
 
         long on(NodeReport.Disk disk) {
-            return Math.min(bytes, (long) (disk.totalBytes() * percent / 100));
+            return onDiskOf(disk.totalBytes());
+        }
+
+        public long onDiskOf(long totalBytes) {
+            return Math.min(bytes, (long) (totalBytes * percent / 100));
         }
     }
 

@@ -35,6 +35,26 @@ record NodeFaults(String node, HealthSettings settings) {
                 "free some space, or enlarge the disk"));
     }
 
+    /**
+     * A disk that is nearly full already has its own fault. This one has the same kind, because a node of an earlier
+     * release cannot read a report with an unknown kind.
+     *
+     * @param growthBytes by how much the block caches grow if each fills its share and none borrows
+     */
+    Optional<Fault> ofCacheShares(NodeReport.Disk disk, long growthBytes) {
+        long room = disk.freeBytes() - settings.diskNearlyFull().on(disk);
+        if (!disk.hasPostgres() || of(disk).isPresent() || growthBytes <= room) {
+            return Optional.empty();
+        }
+        return Optional.of(new Fault(
+                Kind.DISK,
+                node,
+                "cache-shares",
+                "the cache shares of the databases on %s do not fit on its %s disk, which lacks %s for them"
+                        .formatted(node, disk.name(), Disks.size(growthBytes - room + (1 << 20) - 1)),
+                "enlarge the disk, add a compute node, or lower cache-limit in spg99.compute.profiles"));
+    }
+
     Optional<Fault> of(CertificateFigures certificate, Instant now) {
         Instant end = certificate.expiresAt();
         if (now.plus(settings.certificateWarning()).isBefore(end)) {

@@ -56,6 +56,12 @@ final class NodeGauges {
         return abi == null ? null : Integer.valueOf((int) abi.value());
     }
 
+    /** See {@link NodeFaults#ofCacheShares}. */
+    long cacheGrowthBytes() {
+        return (long) (largest(meters.find("spg99.read.through.unused.share.bytes"))
+                - largest(meters.find("spg99.read.through.borrowed.bytes")));
+    }
+
     NodeReport.Lag lag() {
         Map<String, Long> safekeepers = meters.find("spg99.safekeeper.lag.bytes").gauges().stream()
                 .collect(toMap(

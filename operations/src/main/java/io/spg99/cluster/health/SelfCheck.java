@@ -141,6 +141,8 @@ public final class SelfCheck implements AutoCloseable {
         node.failingSafekeepers().get().forEach(id -> faults.add(judge.ofFailingSafekeeper(id)));
         storage.fault().map(judge::of).ifPresent(faults::add);
         disks.forEach(disk -> judge.of(disk).ifPresent(faults::add));
+        long cacheGrowth = gauges.cacheGrowthBytes();
+        disks.forEach(disk -> judge.ofCacheShares(disk, cacheGrowth).ifPresent(faults::add));
         certificates.forEach(certificate -> judge.of(certificate, now).ifPresent(faults::add));
         node.builds().get().map(judge::of).ifPresent(faults::addAll);
         NodeReport report = new NodeReport(

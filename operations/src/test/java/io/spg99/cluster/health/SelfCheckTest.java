@@ -62,6 +62,20 @@ class SelfCheckTest {
     }
 
     @Test
+    void givenCacheSharesThatWouldMakeTheDiskNearlyFull_thenThatIsAFaultUntilTheDiskHasItsOwn() {
+        NodeFaults judge = new NodeFaults("db1", DEFAULTS);
+        assertEquals(Optional.empty(), judge.ofCacheShares(disk(100_000, 13_312), 10L << 30));
+        assertEquals(
+                "the cache shares of the databases on db1 do not fit on its data disk, which lacks 2.0 GiB for them",
+                judge.ofCacheShares(disk(100_000, 13_312), 12L << 30)
+                        .orElseThrow()
+                        .message());
+        assertEquals(Optional.empty(), judge.ofCacheShares(disk(100_000, 100), 12L << 30));
+        Disk other = new Disk("safekeepers", 100L << 30, 5L << 30, true, false);
+        assertEquals(Optional.empty(), judge.ofCacheShares(other, 12L << 30));
+    }
+
+    @Test
     void givenAFullDisk_thenOnlyThatOfPostgresCountsAndItNeedsTwiceTheSpaceToRecover() {
         assertFalse(isUnfit(new Disk("page-cache", 1 << 30, 0, true, false)));
         assertTrue(isUnfit(disk(400, 7)));

@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Counts what the agent of one data directory does, and how many blocks are local. Any thread may call it. The monitor
- * guards only the last count, and no other lock is taken while it is held.
+ * guards only the replacement of the last count, and no other lock is taken while it is held.
  */
 final class CacheStatistics {
 
@@ -29,8 +29,10 @@ final class CacheStatistics {
      * @param atNanos   when the scan ended
      * @param tookNanos how long it took
      * @param activity  the value of {@link CacheStatistics#activity()} before it
+     * @param added     the value of {@link CacheStatistics#added()} before it
      */
-    private record Count(long resident, long dirty, long total, long atNanos, long tookNanos, long activity) {}
+    private record Count(
+            long resident, long dirty, long total, long atNanos, long tookNanos, long activity, long added) {}
 
     private final Path pgdata;
     private final PresenceMap map;
@@ -42,8 +44,8 @@ final class CacheStatistics {
     private final AtomicLong waitedNanos = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
 
-    /** Null until {@link #recentFigures} is first called. */
-    private @Nullable Count lastCount;
+    /** Null before the first count that is kept. */
+    private volatile @Nullable Count lastCount;
 
     CacheStatistics(Path pgdata, PresenceMap map) {
         this.pgdata = pgdata;
@@ -89,6 +91,27 @@ final class CacheStatistics {
         return figures(last);
     }
 
+    /** Scans the map, and keeps the count. */
+    synchronized ReadThroughFigures recount() {
+        Count count = count();
+        lastCount = count;
+        return figures(count);
+    }
+
+    /** Corrects the last count by what was fetched and evicted since. It lacks what PostgreSQL has written since. */
+    ReadThroughFigures estimatedFigures() {
+        Count last = lastCount;
+        if (last == null) {
+            return recentFigures();
+        }
+        long resident = Math.max(0, last.resident + added() - last.added);
+        return figures(resident, Math.min(resident, last.dirty), last.total);
+    }
+
+    private long added() {
+        return fetched.get() - evicted.get();
+    }
+
     private boolean isStale(Count count) {
         long age = System.nanoTime() - count.atNanos;
         return age > COUNTING_SHARE * count.tookNanos
@@ -105,6 +128,7 @@ final class CacheStatistics {
             LOG.warn("presence map is full, what is written now stays on the disk until the end: pgdata={}", pgdata);
         }
         long activity = activity();
+        long added = added();
         long began = System.nanoTime();
         long resident = 0;
         long dirty = 0;
@@ -116,10 +140,14 @@ final class CacheStatistics {
             dirty += local.dirty();
         }
         long ended = System.nanoTime();
-        return new Count(resident, dirty, total, ended, ended - began, activity);
+        return new Count(resident, dirty, total, ended, ended - began, activity, added);
     }
 
     private ReadThroughFigures figures(Count count) {
+        return figures(count.resident, count.dirty, count.total);
+    }
+
+    private ReadThroughFigures figures(long resident, long dirty, long total) {
         return new ReadThroughFigures(
                 map.hits(),
                 misses.get(),
@@ -128,8 +156,8 @@ final class CacheStatistics {
                 readAhead.get(),
                 failed.get(),
                 evicted.get(),
-                count.resident,
-                count.dirty,
-                count.total);
+                resident,
+                dirty,
+                total);
     }
 }

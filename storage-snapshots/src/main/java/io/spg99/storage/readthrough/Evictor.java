@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * Keeps the cache of one data directory within its limit, by giving back the disk space of blocks that the source also
  * has. It is the clock algorithm: the hand goes from file to file, and a block that was used gets a second chance.
  *
+ * <p>The limit begins as the cache's share of the disk. {@link SharedDisk} raises it while the disk has room, and lowers
+ * it again.
+ *
  * <p>Any thread may call it. One eviction runs at a time, and the source is not switched during one.
  */
 final class Evictor {
@@ -38,21 +41,46 @@ final class Evictor {
     /** All parts of the agent log under one name. */
     private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
 
-    /** Eviction goes down to 15/16 of the limit, so that it does not have to run for every block. */
+    /** Eviction goes 1/16 of the share below the limit, so that it does not have to run for every block. */
     private static final int EVICTION_SHARE = 16;
 
     /** Changed blocks are compared with the source this many at a time, so that they share a round trip. */
     private static final int COMPARED_AT_ONCE = 4 * ReadThrough.MOST_BLOCKS;
+
+    /** A comparison that waits for the source looks this often whether the limit has been lowered. */
+    private static final long LOOK_AGAIN_MILLIS = 20;
+
+    /** What the hand does with the blocks that were not used recently. */
+    private enum Pass {
+        /** Evicts clean blocks, and dirty ones that the source has. */
+        EVICT,
+        /** Evicts only clean blocks, so it never waits for the source. */
+        EVICT_CLEAN,
+        /** Makes the dirty blocks clean that the source has. */
+        MARK_CLEAN
+    }
 
     private final Path pgdata;
     private final Path shared;
     private final PresenceMap map;
     private final SwitchableSource source;
     private final CacheStatistics statistics;
-    private final long limitBlocks;
+    private final long shareBlocks;
+    private final long stepBlocks;
     private final Duration attemptLimit;
     private final BooleanSupplier closed;
     private final RecentReadAhead readAhead;
+
+    /** It is never below the share. */
+    private volatile long limitBlocks;
+
+    /** True from a limit that the cache exceeds until the eviction for it begins. */
+    private final AtomicBoolean mustGiveBack = new AtomicBoolean();
+
+    /** True from a switch of the source until the background thread has noticed it. */
+    private final AtomicBoolean sourceIsNew = new AtomicBoolean();
+
+    private final AtomicLong evictedNearShare = new AtomicLong();
 
     /** Whether the last count found the cache at its limit. */
     private volatile boolean full;
@@ -75,7 +103,10 @@ final class Evictor {
     private volatile @Nullable HolePunch punch;
 
     /** True once the file system has refused to punch a hole. Nothing is evicted from then on. */
-    private boolean withoutHoles;
+    private volatile boolean withoutHoles;
+
+    /** The blocks that {@link #giveBackIfAsked} has evicted so far. */
+    private long givenBack;
 
     /** @param closed tells whether the agent has been closed, which ends an eviction */
     Evictor(
@@ -91,10 +122,46 @@ final class Evictor {
         this.map = map;
         this.source = source;
         this.statistics = statistics;
-        this.limitBlocks = settings.cacheLimit() / RelationFile.BLOCK;
+        this.shareBlocks = settings.cacheLimit() / RelationFile.BLOCK;
+        this.stepBlocks = shareBlocks / EVICTION_SHARE;
+        this.limitBlocks = shareBlocks;
         this.attemptLimit = settings.attemptLimit();
         this.closed = closed;
-        this.readAhead = new RecentReadAhead(limitBlocks);
+        this.readAhead = new RecentReadAhead(shareBlocks);
+    }
+
+    long shareBlocks() {
+        return shareBlocks;
+    }
+
+    long limitBlocks() {
+        return limitBlocks;
+    }
+
+    /** See {@link ReadThrough#evictedNearShare}. */
+    long evictedNearShare() {
+        return evictedNearShare.get();
+    }
+
+    /** Lets the cache exceed its share by so many blocks, and starts to give back what it has beyond. Does not block. */
+    void lend(long blocks) {
+        limitBlocks = shareBlocks + blocks;
+        if (!withoutHoles && surplus(statistics.estimatedFigures()) > 0) {
+            mustGiveBack.set(true);
+            evictIfDue();
+        }
+    }
+
+    /**
+     * Returns the blocks that a lower limit does not free at once: the dirty ones, and enough clean ones for the reads
+     * that are under way.
+     */
+    long keptBlocks(ReadThroughFigures figures) {
+        return figures.dirtyBlocks() + readAhead.limit() + 2 * stepBlocks;
+    }
+
+    private long surplus(ReadThroughFigures figures) {
+        return figures.residentBlocks() - Math.max(limitBlocks, keptBlocks(figures));
     }
 
     /**
@@ -115,7 +182,8 @@ final class Evictor {
             sourceSizes = sizes;
         }
         // Dirty blocks may be evictable now, so an eviction is due.
-        fetchedSinceEviction.set(limitBlocks);
+        fetchedSinceEviction.set(shareBlocks);
+        sourceIsNew.set(true);
         evictIfDue();
         return true;
     }
@@ -135,41 +203,77 @@ final class Evictor {
         fetchedSinceEviction.addAndGet(blocks);
     }
 
-    /** Starts a thread that evicts, if enough blocks have been fetched and none is running. Does not block. */
+    /** Starts a thread that evicts, if an eviction is due and none is running. Does not block. */
     void evictIfDue() {
-        boolean due = fetchedSinceEviction.get() > limitBlocks / EVICTION_SHARE;
+        boolean due = fetchedSinceEviction.get() > stepBlocks || mustGiveBack.get() || sourceIsNew.get();
         if (due && !closed.getAsBoolean() && evicting.compareAndSet(false, true)) {
             Thread.ofPlatform()
                     .name("readthrough-evict-" + pgdata.getFileName())
                     .daemon()
-                    .start(this::evictToLimit);
+                    .start(this::evictInBackground);
         }
     }
 
-    private void evictToLimit() {
+    private void evictInBackground() {
         boolean more = false;
         try {
-            fetchedSinceEviction.set(0);
-            long excess = statistics.figures().residentBlocks() - (limitBlocks - limitBlocks / EVICTION_SHARE);
-            full = excess > 0;
-            more = excess <= 0 || evict(excess, readAhead::of) > 0;
+            boolean switched = sourceIsNew.getAndSet(false);
+            giveBackIfAsked();
+            more = fetchedSinceEviction.get() <= stepBlocks || evictToLimit();
+            if (switched) {
+                markCleanBeyondShare();
+            }
         } catch (IOException e) {
             LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
         } finally {
             evicting.set(false);
         }
-        if (more) {
-            evictIfDue(); // for the blocks that were fetched meanwhile
+        if (more || sourceIsNew.get()) {
+            evictIfDue(); // for what has happened meanwhile
+        }
+    }
+
+    /** Returns false if the cache is too large and has nothing to evict. */
+    private boolean evictToLimit() throws IOException {
+        fetchedSinceEviction.set(0);
+        long excess = statistics.recount().residentBlocks() - (limitBlocks - stepBlocks);
+        full = excess > 0;
+        return excess <= 0 || sweep(Pass.EVICT, excess, readAhead::of) > 0;
+    }
+
+    /** Comparisons call this too while they hold no claim, so that a slow source does not keep the disk full. */
+    private void giveBackIfAsked() throws IOException {
+        if (mustGiveBack.getAndSet(false)) {
+            synchronized (lock) {
+                long surplus = surplus(statistics.recount());
+                if (surplus > 0) {
+                    full = true;
+                    givenBack += sweep(Pass.EVICT_CLEAN, surplus + stepBlocks, readAhead::of);
+                }
+            }
+        }
+    }
+
+    /** Borrowed space must be free at short notice, but a dirty block can go only after a read of the source. */
+    private void markCleanBeyondShare() throws IOException {
+        long dirty = limitBlocks > shareBlocks ? statistics.recount().dirtyBlocks() : 0;
+        if (dirty > shareBlocks) {
+            sweep(Pass.MARK_CLEAN, dirty - shareBlocks + stepBlocks, file -> new BitSet());
+            statistics.recount();
         }
     }
 
     /** See {@link ReadThrough#evict}. */
     long evict(long blocks) throws IOException {
-        return evict(blocks, file -> new BitSet());
+        return sweep(Pass.EVICT, blocks, file -> new BitSet());
     }
 
-    /** @param spared returns the clean blocks of a file that must stay */
-    private long evict(long blocks, IntFunction<BitSet> spared) throws IOException {
+    /**
+     * Moves the hand until the pass has dealt with so many blocks, and returns their number.
+     *
+     * @param spared returns the clean blocks of a file that must stay
+     */
+    private long sweep(Pass pass, long blocks, IntFunction<BitSet> spared) throws IOException {
         synchronized (lock) {
             if (withoutHoles || closed.getAsBoolean()) {
                 return 0;
@@ -185,25 +289,27 @@ final class Evictor {
                 }
             }
             long done = 0;
+            int file = hand;
             // The hand goes round twice, because the first pass over a used block only clears its mark.
             for (int seen = 0;
                     seen < 2 * map.files() + 1 && done < blocks && !closed.getAsBoolean() && !withoutHoles;
                     seen++) {
-                done += evictFrom(hand, blocks - done, spared, program);
+                done += sweepFile(pass, file, blocks - done, spared, program);
                 if (done < blocks) {
-                    hand = (hand + 1) % Math.max(1, map.files());
+                    file = (file + 1) % Math.max(1, map.files());
                 }
+                hand = file;
             }
-            statistics.countEvicted(done);
             return done;
         }
     }
 
-    private long evictFrom(int file, long most, IntFunction<BitSet> spared, HolePunch program) throws IOException {
+    private long sweepFile(Pass pass, int file, long most, IntFunction<BitSet> spared, HolePunch program)
+            throws IOException {
         if (file >= map.files() || map.place(file) != PresenceMap.HERE) {
             return 0;
         }
-        Lsn sourceEnd = source.end();
+        Lsn sourceEnd = pass == Pass.EVICT_CLEAN ? null : source.end();
         BitSet staying = spared.apply(file);
         int extent = map.extent(file);
         List<Piece> changed = new ArrayList<>();
@@ -213,7 +319,8 @@ final class Evictor {
         while (block < extent && done < most && !withoutHoles && !closed.getAsBoolean()) {
             int limit = block + (int) Math.min(extent - block, most - done - waiting);
             int end = block;
-            while (end < limit
+            while (pass != Pass.MARK_CLEAN
+                    && end < limit
                     && !staying.get(end)
                     && map.change(file, end, PresenceMap.READABLE, PresenceMap.FILLING)) {
                 end++;
@@ -225,14 +332,21 @@ final class Evictor {
                 changed.add(new Piece(file, block, end - block));
                 waiting += end - block;
             } else {
-                map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
-                map.change(file, end, DIRTY_UNUSED | PresenceMap.USED, DIRTY_UNUSED);
+                if (pass != Pass.MARK_CLEAN) {
+                    map.change(file, end, PresenceMap.READABLE | PresenceMap.USED, PresenceMap.READABLE);
+                }
+                if (pass != Pass.EVICT_CLEAN) {
+                    map.change(file, end, DIRTY_UNUSED | PresenceMap.USED, DIRTY_UNUSED);
+                }
                 end++;
             }
             block = map.nextKnown(file, end, extent);
             boolean last = block == extent || done + waiting >= most;
             if (sourceEnd != null && waiting > 0 && (last || waiting >= COMPARED_AT_ONCE)) {
-                done += evictChanged(file, changed, sourceEnd, program);
+                long before = givenBack;
+                giveBackIfAsked();
+                done += compareChanged(pass, file, changed, sourceEnd, program);
+                done += pass == Pass.EVICT ? givenBack - before : 0;
                 changed.clear();
                 waiting = 0;
             }
@@ -242,7 +356,7 @@ final class Evictor {
 
     /**
      * Free space maps and visibility maps change without a new LSN, so their blocks cannot be compared with the source.
-     * The same is true of sequences, which {@link #evictChanged} knows by their single block. All of them are small.
+     * The same is true of sequences, which {@link #compareChanged} knows by their single block. All of them are small.
      */
     private boolean isComparable(int file) {
         return map.file(file).fork() == RelationFile.Fork.MAIN;
@@ -257,11 +371,12 @@ final class Evictor {
     }
 
     /**
-     * Evicts the dirty blocks of which the source has the same version. Blocks are claimed only once the source's
-     * copies have arrived, so that no PostgreSQL process waits for the source. The claim for a comparison is
+     * Evicts or marks as clean the dirty blocks of which the source has the same version. Blocks are claimed only once
+     * the source's copies have arrived, so that no PostgreSQL process waits for the source. The claim for a comparison is
      * {@link PresenceMap#CHECKING}, from which a block that differs goes back to being dirty.
      */
-    private long evictChanged(int file, List<Piece> changed, Lsn sourceEnd, HolePunch program) throws IOException {
+    private long compareChanged(Pass pass, int file, List<Piece> changed, Lsn sourceEnd, HolePunch program)
+            throws IOException {
         RelationFile name = map.file(file);
         long done = 0;
         try (FileChannel channel = FileChannel.open(pgdata.resolve(name.path()), StandardOpenOption.READ)) {
@@ -283,7 +398,7 @@ final class Evictor {
             for (int i = 0; i < requests.size(); i++) {
                 Optional<ByteBuffer> theirs = await(requests.get(i), replies.get(i));
                 for (Piece piece : theirs.isPresent() ? requests.get(i) : List.<Piece>of()) {
-                    done += evictSame(piece, channel, theirs.orElseThrow(), program);
+                    done += releaseSame(pass, piece, channel, theirs.orElseThrow(), program);
                 }
             }
         } catch (NoSuchFileException e) {
@@ -292,8 +407,9 @@ final class Evictor {
         return done;
     }
 
-    /** Takes the source's copy of the piece from {@code reply}, and evicts the blocks that are the same locally. */
-    private long evictSame(Piece piece, FileChannel channel, ByteBuffer reply, HolePunch program) throws IOException {
+    /** Takes the source's copy of the piece from {@code reply}, and deals with the blocks that are the same locally. */
+    private long releaseSame(Pass pass, Piece piece, FileChannel channel, ByteBuffer reply, HolePunch program)
+            throws IOException {
         byte[] ours = new byte[RelationFile.BLOCK];
         byte[] theirs = new byte[piece.count() * RelationFile.BLOCK];
         reply.get(theirs);
@@ -304,7 +420,12 @@ final class Evictor {
             while (claimed < piece.end() && claimIfSame(piece.file(), claimed, channel, ours, theirs, piece.first())) {
                 claimed++;
             }
-            if (claimed > next && punchOut(piece.file(), next, claimed, program)) {
+            if (pass == Pass.MARK_CLEAN) {
+                for (int block = next; block < claimed; block++) {
+                    map.change(piece.file(), block, PresenceMap.FILLING, PresenceMap.READABLE);
+                }
+                done += claimed - next;
+            } else if (claimed > next && punchOut(piece.file(), next, claimed, program)) {
                 done += claimed - next;
             }
             next = claimed + 1;
@@ -347,7 +468,7 @@ final class Evictor {
         int file = request.getFirst().file();
         int first = request.getFirst().first();
         try {
-            return Optional.of(reply.get(attemptLimit.toMillis(), TimeUnit.MILLISECONDS))
+            return Optional.of(awaitGivingBack(reply))
                     .filter(bytes -> bytes.remaining() == Piece.blocks(request) * RelationFile.BLOCK);
         } catch (ExecutionException e) {
             LOG.debug("changed blocks are not in the source: file={} first={}", map.file(file), first, e);
@@ -357,6 +478,21 @@ final class Evictor {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
+        }
+    }
+
+    private ByteBuffer awaitGivingBack(CompletableFuture<ByteBuffer> reply)
+            throws IOException, ExecutionException, InterruptedException, TimeoutException {
+        long began = System.nanoTime();
+        while (true) {
+            try {
+                return reply.get(LOOK_AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                if (System.nanoTime() - began >= attemptLimit.toNanos()) {
+                    throw e;
+                }
+                giveBackIfAsked();
+            }
         }
     }
 
@@ -377,6 +513,10 @@ final class Evictor {
         try {
             long offset = (long) first * RelationFile.BLOCK;
             program.punch(map.file(file).path(), offset, (long) (end - first) * RelationFile.BLOCK);
+            statistics.countEvicted(end - first);
+            if (limitBlocks - shareBlocks < shareBlocks) {
+                evictedNearShare.addAndGet(end - first);
+            }
             return true;
         } catch (HolePunch.NoHolesException e) {
             withoutHoles = true;

@@ -47,6 +47,7 @@ public final class ReadThrough implements AutoCloseable {
     private final CacheStatistics statistics;
     private final Evictor evictor;
     private final BlockFetcher fetcher;
+    private volatile boolean borrows;
 
     private ReadThrough(
             Path pgdata,
@@ -328,6 +329,39 @@ public final class ReadThrough implements AutoCloseable {
      */
     public long evict(long blocks) throws IOException {
         return evictor.evict(blocks);
+    }
+
+    /** Makes the limit of the settings a share, beyond which a {@link SharedDisk} may let the cache grow. */
+    public void allowBorrowing() {
+        borrows = true;
+    }
+
+    /** Returns the size in bytes above which blocks are evicted now. */
+    public long limit() {
+        return evictor.limitBlocks() * RelationFile.BLOCK;
+    }
+
+    /** Returns how many blocks were evicted while the limit was below twice the share, so a larger share would help. */
+    public long evictedNearShare() {
+        return evictor.evictedNearShare();
+    }
+
+    /** Does not scan the map, except for the first time. */
+    SharedDisk.Claim claim() {
+        ReadThroughFigures figures = statistics.estimatedFigures();
+        return new SharedDisk.Claim(
+                evictor.shareBlocks(),
+                borrows,
+                figures.totalBlocks(),
+                figures.residentBlocks(),
+                evictor.keptBlocks(figures));
+    }
+
+    /** See {@link Evictor#lend}. A cache with a hard limit ignores it. */
+    void lend(long blocks) {
+        if (borrows) {
+            evictor.lend(blocks);
+        }
     }
 
     /** Stops serving, without blocking. The files stay, and reads of missing blocks wait for another agent. */

@@ -22,6 +22,11 @@ final class RecentReadAhead {
         this.limit = Math.min(MOST_BLOCKS, cacheBlocks / 2);
     }
 
+    /** Returns how many blocks are spared at most. */
+    long limit() {
+        return limit;
+    }
+
     synchronized void add(Piece piece) {
         pieces.addLast(piece);
         blocks += piece.count();

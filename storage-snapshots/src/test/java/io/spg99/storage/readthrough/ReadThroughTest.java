@@ -937,6 +937,80 @@ class ReadThroughTest {
         await("it is within its limit").until(() -> agent.figures().residentBlocks() <= 32);
     }
 
+    /** Opens the agent again with a share of 16 blocks. */
+    private SharedDisk withSmallShare() throws IOException {
+        agent.close();
+        open(withReadLimit(HANG.multipliedBy(2)).withCacheLimit(16L * BLOCK));
+        return new SharedDisk(() -> List.of(agent));
+    }
+
+    @Test
+    void givenRoomOnTheDisk_thenOnlyASoftLimitRisesAndTheCacheReturnsToItsShareWhenTheRoomIsGone() throws Exception {
+        try (SharedDisk disk = withSmallShare();
+                FileCalls process = process()) {
+            disk.lend(1000);
+            assertEquals(16L * BLOCK, agent.limit());
+            agent.allowBorrowing();
+            disk.lend(1000);
+            String fd = process.call("open base/5/16384");
+            assertEquals(content(0, 100), process.call("read " + fd + " 0 " + 100 * BLOCK));
+            assertEquals(100, agent.figures().residentBlocks());
+
+            await().atMost(HANG).until(() -> {
+                disk.lend(-1000);
+                return agent.figures().residentBlocks() <= 16;
+            });
+            assertTrue(agent.figures().residentBlocks() >= 14, agent.figures()::toString);
+        }
+    }
+
+    @Test
+    void givenABorrowerWithDirtyBlocks_whenTheSourceHasThem_thenThoseBeyondTheShareBecomeCleanAndStay()
+            throws Exception {
+        try (SharedDisk disk = withSmallShare();
+                FileCalls process = process()) {
+            agent.allowBorrowing();
+            disk.lend(1000);
+            String fd = process.call("create base/5/20000");
+            process.call("write " + fd + " 0 " + 60 * BLOCK + " 99");
+            process.call("write " + fd + " 0 " + BLOCK + " 7");
+            assertTrue(agent.moveTo(withAdded, new Lsn(Long.MAX_VALUE), file -> file.equals(NEW) ? 60 : sizes(file)));
+            await().atMost(HANG).until(() -> {
+                ReadThroughFigures figures = agent.figures();
+                return figures.dirtyBlocks() == 15 && figures.residentBlocks() == 60;
+            });
+            assertEquals(0, agent.figures().evictedBlocks());
+
+            assertEquals(59, agent.evict(1000));
+            assertEquals(0, agent.evictedNearShare(), "a larger share would not have helped");
+            assertEquals(bytes(1, 7), process.call("read " + fd + " 0 " + BLOCK));
+            assertEquals(bytes(59, 99), process.call("read " + fd + " " + BLOCK + " " + 59 * BLOCK));
+        }
+    }
+
+    @Test
+    void givenAComparisonThatWaitsForTheSource_whenTheDiskFills_thenCleanBlocksAreGivenBack() throws Exception {
+        try (SharedDisk disk = withSmallShare();
+                FileCalls process = process()) {
+            agent.allowBorrowing();
+            disk.lend(1000);
+            assertEquals(
+                    content(0, 100), process.call("read " + process.call("open base/5/16384") + " 0 " + 100 * BLOCK));
+            process.call("write " + process.call("create base/5/20000") + " 0 " + 30 * BLOCK + " 99");
+            source.hold();
+            assertTrue(agent.moveTo(withAdded, new Lsn(Long.MAX_VALUE), file -> file.equals(NEW) ? 30 : sizes(file)));
+            await().atMost(HANG).until(() -> source.requests.getLast().file().equals(NEW));
+
+            await().atMost(HANG).until(() -> {
+                disk.lend(-1000);
+                return agent.figures().residentBlocks() <= 40;
+            });
+            assertEquals(30, agent.figures().dirtyBlocks());
+        } finally {
+            source.release();
+        }
+    }
+
     @Test
     void givenPutAdoptedAndUsed_thenTheyAreLocalAndTheNextGenerationHearsOfThem() throws Exception {
         agent.put(SMALL, 1, ByteBuffer.wrap(new byte[BLOCK]));

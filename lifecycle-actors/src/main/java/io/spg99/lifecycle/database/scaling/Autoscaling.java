@@ -72,7 +72,8 @@ public final class Autoscaling {
                 this::capacity,
                 database.chosenProfile(),
                 loadWatch.samples(),
-                actor.now());
+                actor.now(),
+                cacheCanGrow(database));
         lastDecision = Optional.of(decision.explanation());
         // Growth that waits for memory is withdrawn when the load has gone, but it is not raised further.
         return decision.profile()
@@ -113,6 +114,15 @@ public final class Autoscaling {
         if (statisticsDue) {
             computes.tellWriter(GenerationCommand.Measure.INSTANCE);
         }
+    }
+
+    /** At {@code max_profile} the answer is yes, so that the decision names the cache and that limit. */
+    private boolean cacheCanGrow(Existing database) {
+        Profile largest = database.spec().tunables().maxProfile();
+        var profiles = actor.services().profiles();
+        return largest == database.chosenProfile()
+                || profiles.apply(largest).cacheLimitMb()
+                        > profiles.apply(database.chosenProfile()).cacheLimitMb();
     }
 
     private Capacity capacity(Profile profile) {

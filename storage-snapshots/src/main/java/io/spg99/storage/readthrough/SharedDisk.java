@@ -1,0 +1,158 @@
+package io.spg99.storage.readthrough;
+
+import java.io.File;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lends the free space of a disk to the caches on it, and takes it back when anything else needs it. All caches may
+ * borrow the same amount, so the one that has borrowed most gives back first.
+ *
+ * <p>The amount follows the measured free space, which includes whatever else is written to the disk. The class has a
+ * thread of its own, because a node's other threads may all be waiting for object storage. Any thread may call it.
+ */
+public final class SharedDisk implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SharedDisk.class);
+
+    /** The page cache leaves 4 GiB or a tenth of the disk free, and temporary files 1 GiB or a tenth. */
+    private static final long RESERVE = 16L << 30;
+
+    /** A Safekeeper limits WAL below 256 MiB or a quarter of the disk. */
+    private static final long SMALL_DISK_RESERVE = 512L << 20;
+
+    private static final Duration BUSY_INTERVAL = Duration.ofMillis(100);
+
+    /** This interval applies while all caches are far below their shares. */
+    private static final Duration QUIET_INTERVAL = Duration.ofSeconds(1);
+
+    /**
+     * What one cache has and may get, in blocks.
+     *
+     * @param size of the database at its start
+     * @param kept see {@link Evictor#keptBlocks}
+     */
+    record Claim(long share, boolean borrows, long size, long resident, long kept) {
+
+        long borrowed() {
+            return borrows ? Math.max(0, resident - share) : 0;
+        }
+
+        /** A database that is smaller than its share needs only its own size. */
+        long unusedShare() {
+            return Math.max(0, Math.min(share, size) - resident);
+        }
+
+        long returnedAt(long loan) {
+            return Math.max(0, borrowed() - Math.max(loan, kept - share));
+        }
+    }
+
+    private final Supplier<List<ReadThrough>> caches;
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    /** @param caches returns those that are on the disk now */
+    public SharedDisk(Supplier<List<ReadThrough>> caches) {
+        this.caches = caches;
+    }
+
+    /**
+     * Begins to lend. Must be called at most once.
+     *
+     * @param nearlyFull returns for the size of a disk the free space at which health warns, both in bytes
+     */
+    public void start(Path directory, LongUnaryOperator nearlyFull) {
+        Thread.ofPlatform().name("shared-disk").daemon().start(() -> run(directory.toFile(), nearlyFull));
+    }
+
+    private void run(File disk, LongUnaryOperator nearlyFull) {
+        try {
+            Duration pause = Duration.ZERO;
+            while (!closed.await(pause.toMillis(), TimeUnit.MILLISECONDS)) {
+                pause = QUIET_INTERVAL;
+                try {
+                    long total = disk.getTotalSpace();
+                    // A file system that reports no size lends nothing.
+                    long spare = total == 0
+                            ? -RESERVE
+                            : disk.getUsableSpace() - reserve(total, nearlyFull.applyAsLong(total));
+                    if (lend(spare / RelationFile.BLOCK)) {
+                        pause = BUSY_INTERVAL;
+                    }
+                } catch (RuntimeException e) {
+                    LOG.warn("the limits of the block caches were not adjusted: directory={}", disk, e);
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Returns the bytes that are never lent: at least twice what any other user of the disk wants to be free. */
+    static long reserve(long total, long nearlyFull) {
+        return Math.max(
+                2 * nearlyFull, Math.max(Math.min(RESERVE, total / 4), Math.min(SMALL_DISK_RESERVE, total / 2)));
+    }
+
+    /**
+     * Sets the limits of all caches, and returns whether any of them borrows or may soon do so.
+     *
+     * @param spare the free blocks beyond the reserve; negative if less than the reserve is free
+     */
+    boolean lend(long spare) {
+        List<ReadThrough> all = caches.get();
+        List<Claim> claims = all.stream().map(ReadThrough::claim).toList();
+        long loan = loan(claims, spare);
+        all.forEach(cache -> cache.lend(loan));
+        return claims.stream().anyMatch(claim -> claim.borrows && claim.resident > claim.share / 2);
+    }
+
+    /** Returns how many blocks each cache may have beyond its share, so that all can still fill their shares. */
+    static long loan(List<Claim> claims, long spare) {
+        long room = spare - claims.stream().mapToLong(Claim::unusedShare).sum();
+        long largest = claims.stream().mapToLong(Claim::borrowed).max().orElse(0);
+        if (room >= 0) {
+            return largest + room;
+        }
+        // This is a binary search for the largest loan at which the caches give back enough.
+        long low = 0;
+        long high = largest;
+        while (low < high) {
+            long middle = (low + high + 1) / 2;
+            if (claims.stream().mapToLong(claim -> claim.returnedAt(middle)).sum() >= -room) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+
+    /** Returns what the caches hold beyond their shares. */
+    public long borrowedBytes() {
+        return caches.get().stream()
+                        .mapToLong(cache -> cache.claim().borrowed())
+                        .sum()
+                * RelationFile.BLOCK;
+    }
+
+    /** Returns what the caches can still fetch within their shares. */
+    public long unusedShareBytes() {
+        return caches.get().stream()
+                        .mapToLong(cache -> cache.claim().unusedShare())
+                        .sum()
+                * RelationFile.BLOCK;
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}

@@ -32,18 +32,11 @@ final class BigBench extends Benchmark {
         CRASH
     }
 
-    private enum Profile {
-        L1,
-        L2,
-        L3,
-        L4,
-        L5
-    }
-
     @Option(
             names = "--rows",
             split = ",",
-            description = "What to measure: load, index, scan, select, tpcb, wake, uploads, crash (default: all).")
+            defaultValue = "load,index,scan,select,tpcb,wake,uploads,crash",
+            description = "What to measure (default: ${DEFAULT-VALUE}).")
     private List<Row> rows = List.of();
 
     @Option(
@@ -52,7 +45,7 @@ final class BigBench extends Benchmark {
     private String size = "7500MB";
 
     @Option(names = "--profile", description = "The database's size, L1 to L5 (default: ${DEFAULT-VALUE}).")
-    private Profile profile = Profile.L2;
+    private String profile = "L2";
 
     @Option(
             names = "--half-compressible",
@@ -84,15 +77,14 @@ final class BigBench extends Benchmark {
         PgBenchTables.megabytes(spec, size);
         refuseIf(clients < 1 || rate < 1, "--clients and --rate must be at least 1");
         refuseIf(seconds < 0 || (delayMillis != null && delayMillis < 0), "--seconds and --delay must not be negative");
-        refuseIf(
-                delayMillis != null && rows.contains(Row.UPLOADS),
-                "The row uploads lists a directory, so it cannot have --delay");
+        refuseIf(!profile.matches("L[1-5]"), "--profile must be one of L1 to L5");
+        refuseIf(rows.isEmpty(), "--rows must name a row");
     }
 
     @Override
     void measure(Path directory) throws Exception {
         System.out.println("starting a platform and a stock server in " + directory);
-        Set<Row> wanted = rows.isEmpty() ? EnumSet.allOf(Row.class) : EnumSet.copyOf(rows);
+        Set<Row> wanted = EnumSet.copyOf(rows);
         Integer delay = delayMillis;
         if (delay == null) {
             measure(directory, Map.of(), wanted);
@@ -118,7 +110,7 @@ final class BigBench extends Benchmark {
                 DevProcess dev =
                         DevProcess.start(directory.resolve("dev"), environment, options.toArray(String[]::new))) {
             BigWork work = new BigWork(dev, stock, scale, halfCompressible, !noWait);
-            work.start(profile.name(), directory.resolve("pki"));
+            work.start(profile, directory.resolve("pki"));
             measure(work, wanted, directory);
         }
     }

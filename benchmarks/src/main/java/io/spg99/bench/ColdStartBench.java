@@ -73,6 +73,9 @@ final class ColdStartBench extends Benchmark {
     @Option(names = "--unconfined", description = "Also measure a second platform whose servers are not confined.")
     private boolean unconfined;
 
+    @Option(names = "--shared-roles", description = "Also measure a database with this many shared roles.")
+    private int sharedRoles;
+
     @Override
     void measure(Path directory) throws Exception {
         System.out.println("starting the platform and a local PostgreSQL in " + directory);
@@ -88,8 +91,12 @@ final class ColdStartBench extends Benchmark {
     private void measure(DevProcess dev, Optional<DevProcess> other, LocalPostgres local) throws Exception {
         List<Sleeper> databases = new ArrayList<>();
         for (int size : sizes) {
-            databases.add(new Sleeper(dev, "stopped database", size));
-            other.ifPresent(platform -> databases.add(new Sleeper(platform, "not confined", size)));
+            databases.add(new Sleeper(dev, "stopped database", size, false));
+            other.ifPresent(platform -> databases.add(new Sleeper(platform, "not confined", size, false)));
+        }
+        if (sharedRoles > 0) {
+            createSharedRoles(dev);
+            databases.add(new Sleeper(dev, sharedRoles + " shared roles", sizes.getFirst(), true));
         }
         for (Sleeper database : databases) {
             database.create();
@@ -135,20 +142,30 @@ final class ColdStartBench extends Benchmark {
         report(databases, fromDirectory, before, phases(dev.api()));
     }
 
+    private void createSharedRoles(DevProcess dev) throws SQLException {
+        StringBuilder statements = new StringBuilder();
+        for (int i = 0; i < sharedRoles; i++) {
+            statements.append("CREATE USER bench_%d PASSWORD 'password-of-a-benchmark';".formatted(i));
+        }
+        CommonSteps.executeAndClose(dev.connect("postgres"), statements.toString());
+    }
+
     /** A database that is stopped, with a table of a size and a small one. */
     private static final class Sleeper {
         private final DevProcess dev;
         private final String label;
         private final int megabytes;
+        private final boolean sharesRoles;
         private final String name;
         private final Samples wakes = new Samples();
         private long disk;
 
-        Sleeper(DevProcess dev, String label, int megabytes) {
+        Sleeper(DevProcess dev, String label, int megabytes, boolean sharesRoles) {
             this.label = label;
             this.dev = dev;
             this.megabytes = megabytes;
-            this.name = "mb_" + megabytes;
+            this.sharesRoles = sharesRoles;
+            this.name = (sharesRoles ? "shared_" : "mb_") + megabytes;
         }
 
         Connection connect() throws SQLException {
@@ -157,7 +174,9 @@ final class ColdStartBench extends Benchmark {
 
         void create() throws SQLException {
             Fleet.created(dev.api()
-                    .post("/v2/tenants/" + dev.get("tenant") + "/dbs", "{\"name\":\"" + name + "\",\"size\":\"L1\"}"));
+                    .post(
+                            "/v2/tenants/" + dev.get("tenant") + "/dbs",
+                            "{\"name\":\"%s\",\"size\":\"L1\",\"shared_roles\":%b}".formatted(name, sharesRoles)));
             dev.api()
                     .awaitDatabase(
                             dev.get("tenant"),
@@ -214,6 +233,12 @@ final class ColdStartBench extends Benchmark {
                     "confined to not confined: %.2f%n",
                     databases.getFirst().wakes.medianMillis()
                             / databases.get(1).wakes.medianMillis());
+        }
+        if (sharedRoles > 0) {
+            System.out.printf(
+                    "with shared roles to without: %.2f%n",
+                    databases.getLast().wakes.medianMillis()
+                            / databases.getFirst().wakes.medianMillis());
         }
         printPhases(before, after);
     }

@@ -10,11 +10,13 @@ import java.util.stream.Stream;
  * must print. In such a line, {@code #} stands for a finite number, and a blank for any number of blanks.
  */
 enum SmallestForm {
-    COLD_START(Subject.WAKES, "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined", """
+    COLD_START(
+            Subject.WAKES, "cold-start --sizes 1 --rounds 1 --warm-up 0 --pause 0 --unconfined --shared-roles 2", """
             spg99, stopped database, 1 MB # # # #
             spg99, not confined, 1 MB # # # #
             PostgreSQL, local directory # # #
             confined to not confined: #
+            with shared roles to without: #
             postgres #"""),
     LARGE(Subject.WAKES, "large --gigabytes 1 --rounds 1 --warm-up 0", """
             wake to a row, median, ms # # #

@@ -77,7 +77,11 @@ public record Targets(Catalog catalog) {
     /** A role that can have no other database gets the same answer for one that does not exist. */
     private CompletionStage<Void> requireOwner(Caller.Session session, String name, Use use, Optional<Entry> database) {
         return database.map(entry -> isOwnFlag(session, name, use) ? completedStage(true) : owns(session, entry))
-                .orElseGet(() -> session.createsDatabases() ? completedStage(true) : catalog.roles().named(session.database().spec().databaseId(), session.role()).thenApply(Optional::isPresent))
+                .orElseGet(() -> session.createsDatabases()
+                        ? completedStage(true)
+                        : catalog.roles()
+                                .named(session.database().spec().databaseId(), session.role())
+                                .thenApply(Optional::isPresent))
                 .thenAccept(owns -> {
                     if (!owns) {
                         throw Refused.of(Refused.Kind.FORBIDDEN, "must be owner of database " + name);

@@ -137,14 +137,17 @@ class GatewayServerTest {
         Properties wrong = gateway.properties();
         wrong.setProperty("password", "wrong");
         SQLException known = assertThrows(SQLException.class, () -> gateway.connect(wrong));
-        wrong.setProperty("user", "nobody_here");
+        wrong.setProperty("user", "tnt_nobody");
         SQLException unknown = assertThrows(SQLException.class, () -> gateway.connect(wrong));
+        wrong.setProperty("user", "nobody_here");
+        SQLException plain = assertThrows(SQLException.class, () -> gateway.connect(wrong));
 
         assertEquals("28P01", known.getSQLState());
         assertEquals("28P01", unknown.getSQLState());
         assertEquals(
                 "FATAL: password authentication failed for user \"" + TestPostgres.USER + "\"", known.getMessage());
-        assertEquals("FATAL: password authentication failed for user \"nobody_here\"", unknown.getMessage());
+        assertEquals("FATAL: password authentication failed for user \"tnt_nobody\"", unknown.getMessage());
+        assertTrue(plain.toString().contains("as in \"nobody_here.tnt_...\""), plain::toString);
         assertEquals(List.of(), gateway.databases.told(LeaseCommand.Acquire.class));
     }
 

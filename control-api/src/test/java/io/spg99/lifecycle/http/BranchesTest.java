@@ -389,6 +389,8 @@ class BranchesTest {
                 fields(send("POST", dbs + "/preview/restore", "{'from':{}}").json()));
         // Only a deleted database has this one.
         ofDatabase.add("purge_needs_id");
+        // Only the GET of one database has these, if it is awake or was slowed.
+        ofDatabase.addAll(List.of("awake_because", "writes_slowed"));
         assertEquals(fields(schemas.at("/Database/properties")), ofDatabase);
     }
 

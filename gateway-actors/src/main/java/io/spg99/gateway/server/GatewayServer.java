@@ -9,6 +9,7 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.WriteBufferWaterMark;
@@ -182,6 +183,8 @@ public final class GatewayServer {
                 new ServerPools(() -> (EventLoop) loops.next(), threadsOfDatabase(settings, loops.executorCount())),
                 new AtomicReference<>(Optional.empty()));
         context.metrics().countIdle(metrics, context.pools());
+        forgetOldRequests(
+                loops, context.pools().recentRequests(), settings.pool().rememberRequests());
         cluster.set(ClusterLink.open(context, system, tenants, databases, leaseSettings, leaseMetrics));
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(loops)
@@ -211,6 +214,15 @@ public final class GatewayServer {
                 started.completeExceptionally(cannotListen(settings.host(), settings.port(), bound.cause()));
             }
         });
+    }
+
+    private static void forgetOldRequests(EventLoopGroup loops, RecentRequests requests, Duration age) {
+        long interval = Math.max(1000, age.toMillis() / 4);
+        loops.scheduleWithFixedDelay(
+                () -> requests.forgetSilentSince(System.currentTimeMillis() - age.toMillis()),
+                interval,
+                interval,
+                TimeUnit.MILLISECONDS);
     }
 
     private static IOException cannotListen(String host, int port, Throwable cause) {

@@ -125,6 +125,7 @@ public record GatewaySettings(
      * @param linger            kept, with the lease, for this long after the last client has gone
      * @param preparedPerServer prepared statements in one; the longest unused is closed
      * @param statementBytes    for statement texts, settings and channels of all sessions; what does not fit pins
+     * @param rememberRequests  how long the Gateway knows who has last used a database
      */
     public record Pool(
             int size,
@@ -135,7 +136,33 @@ public record GatewaySettings(
             Duration lifetime,
             Duration linger,
             int preparedPerServer,
-            long statementBytes) {}
+            long statementBytes,
+            Duration rememberRequests) {
+
+        /** The constructor of an earlier release. */
+        public Pool(
+                int size,
+                Duration reserveDelay,
+                Duration checkoutTimeout,
+                Duration freezeTimeout,
+                Duration serverIdle,
+                Duration lifetime,
+                Duration linger,
+                int preparedPerServer,
+                long statementBytes) {
+            this(
+                    size,
+                    reserveDelay,
+                    checkoutTimeout,
+                    freezeTimeout,
+                    serverIdle,
+                    lifetime,
+                    linger,
+                    preparedPerServer,
+                    statementBytes,
+                    Duration.ofDays(1));
+        }
+    }
 
     /** Reads the section {@code spg99.gateway}. */
     public static GatewaySettings from(Config gateway) {
@@ -187,7 +214,8 @@ public record GatewaySettings(
                         gateway.getDuration("pool.server-lifetime"),
                         gateway.getDuration("pool.linger"),
                         gateway.getInt("pool.prepared-per-server"),
-                        gateway.getBytes("pool.statement-bytes")),
+                        gateway.getBytes("pool.statement-bytes"),
+                        gateway.getDuration("pool.remember-requests")),
                 false,
                 new Addresses(
                         AddressRanges.parse(gateway.getStringList("trusted-proxies")),

@@ -60,6 +60,7 @@ final class RecentRequests {
         /** The origin of the last request comes last. */
         private final LinkedHashMap<ClientOrigin, Bursts> bursts = new LinkedHashMap<>();
 
+        /** Zero until the first request is added. */
         private volatile long last;
 
         synchronized void add(ClientOrigin origin, long now) {
@@ -93,6 +94,11 @@ final class RecentRequests {
                     .min(Comparator.comparingLong(entry -> entry.getValue().last))
                     .ifPresent(oldest -> databases.remove(oldest.getKey()));
         }
+    }
+
+    /** A Gateway without a lease does not hear that a database sleeps or is deleted. */
+    void forgetSilentSince(long millis) {
+        databases.values().removeIf(origins -> origins.last < millis && origins.last != 0);
     }
 
     /** Returns the origins that have sent a request after this time, the latest first. */

@@ -49,6 +49,17 @@ class RecentRequestsTest {
     }
 
     @Test
+    void givenADatabaseThatNobodyHasUsedForLong_thenOnlyThatOneIsForgotten() {
+        requests.add("deleted", CRON, 1_000);
+        requests.add("db", CRON, 3_000);
+
+        requests.forgetSilentSince(2_000);
+
+        assertEquals(List.of(), requests.since("deleted", 0));
+        assertEquals(1, requests.since("db", 0).size());
+    }
+
+    @Test
     void givenANameWithControlCharacters_thenItIsOneLineOfText() {
         ClientOrigin origin = new ClientOrigin("a\nb", "::1", "\033[2J\"\u202e" + "x".repeat(100));
 

@@ -57,6 +57,7 @@ class SoakIT {
         "-Dspg99.safekeeper.close-after=1s",
         "-Dspg99.lifecycle.database.passivate-after=3s",
         "-Dspg99.gateway.pool.linger=1s",
+        "-Dspg99.gateway.pool.remember-requests=1s",
         "-Dpekko-persistence-jdbc.shared-databases.slick.db.minConnections=8"
     };
 

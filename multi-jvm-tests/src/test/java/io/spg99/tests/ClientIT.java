@@ -52,6 +52,7 @@ class ClientIT {
             "tenant create T O",
             "tenant list O",
             "tenant show T O",
+            "tenant set T --locale default O",
             "tenant credentials T O",
             "tenant rotate T --yes O",
             "db create T/shop --wait O",

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,6 +172,7 @@ final class TimelineCopy {
     /** Begins with the newest manifest's, whoever owns them, and returns the manifests that have all theirs. */
     private List<Head> copyLayers(Comparison objects, List<Head> manifests) throws IOException {
         Set<StoredObject> needed = new LinkedHashSet<>();
+        lostBySource(objects, manifests).forEach(head -> needed.addAll(head.objects()));
         manifests.reversed().forEach(head -> needed.addAll(head.objects()));
         Set<String> present = new HashSet<>(objects.targetKeys());
         Set<String> twins = new HashSet<>(objects.sourceKeys());
@@ -200,6 +202,20 @@ final class TimelineCopy {
         List<Head> complete = withAllLayers(manifests, present);
         pin(complete);
         return complete;
+    }
+
+    /** The target keeps a newest manifest that the source has lost, so it still needs that one's layers. */
+    private List<Head> lostBySource(Comparison objects, List<Head> ofSource) throws IOException {
+        String newest = snapshots.manifests()
+                + (ofSource.isEmpty() ? "" : ofSource.getLast().name());
+        Predicate<String> isLater = key -> key.startsWith(snapshots.manifests()) && key.compareTo(newest) > 0;
+        if (objects.sourceKeys().isEmpty() || objects.targetKeys().stream().noneMatch(isLater)) {
+            return List.of();
+        }
+        return new ManifestHeads(1)
+                .list(new SnapshotStore(transfers.target(), timeline)).readable().stream()
+                        .filter(head -> isLater.test(snapshots.manifests() + head.name()))
+                        .toList();
     }
 
     private static List<Head> withAllLayers(List<Head> manifests, Set<String> present) {

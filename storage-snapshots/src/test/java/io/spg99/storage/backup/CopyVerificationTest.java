@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.backup.CopyPass.Checked;
+import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
@@ -172,6 +175,24 @@ class CopyVerificationTest {
                 assertTrue(harm == Harm.REMOVED || !named.isEmpty() || isSpare(key, first), what);
             }
         }
+    }
+
+    @Test
+    void givenThatTheSourceHasLostItsNewestManifest_whenTheCopyLosesALayerOfIt_thenAPassCopiesThatAgain()
+            throws IOException {
+        platform.write("other");
+        assertEquals(Set.of(), pass(WEEK));
+        Map<String, String> intact = checksums(copy);
+        SnapshotStore snapshots = new SnapshotStore(platform.bucket, timeline("other"));
+        List<ManifestHeads.Head> heads = new ManifestHeads(1).list(snapshots).readable();
+        List<StoredObject> ofNewest = new ArrayList<>(heads.getLast().objects());
+        heads.subList(0, heads.size() - 1).forEach(earlier -> ofNewest.removeAll(earlier.objects()));
+        platform.bucket.delete(snapshots.manifests() + heads.getLast().name());
+        copy.delete(ofNewest.getFirst().key());
+
+        pass(Duration.ZERO);
+
+        assertEquals(intact, checksums(copy));
     }
 
     /** Returns true if the pass has copied an intact twin instead. */

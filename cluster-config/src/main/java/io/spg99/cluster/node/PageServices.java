@@ -57,7 +57,9 @@ final class PageServices implements AutoCloseable {
 
     /** Returns the source for this node's computes. A local directory is as near as a cache of it would be. */
     PageSource source(ObjectStore objects, MeterRegistry meters) {
-        return localStorage ? PageSource.local(objects) : new RemotePageSource(objects, this::of, threads, meters);
+        PageSource source =
+                localStorage ? PageSource.local(objects) : new RemotePageSource(objects, this::of, threads, meters);
+        return new WatchedPageSource(source, objects, pageservers);
     }
 
     /** Returns the actor that finds the services, if this node uses any. Until it runs, computes read the bucket. */

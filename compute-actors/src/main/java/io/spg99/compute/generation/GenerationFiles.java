@@ -146,6 +146,11 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
         return cache.orElse(ReadThroughFigures.NONE);
     }
 
+    /** Blocks. */
+    boolean canMakeSnapshots(GenerationSpec spec) {
+        return images.canMakeSnapshots(spec.base().timeline());
+    }
+
     /** Returns how many of the server's evictions a larger profile could have avoided. */
     long evictedNearShare(GenerationSpec spec) {
         return images.cacheLimit(run.pgdata(spec))

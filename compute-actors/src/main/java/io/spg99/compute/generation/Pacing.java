@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,10 +24,17 @@ record Pacing(WritePace pace, long rate, Duration waited) {
         return new Pacing(WritePace.of(bound), 0, Duration.ZERO);
     }
 
-    /** Returns the state for the next sample. Blocks briefly. */
-    Pacing apply(Path pgdata, Instant now, Lsn snapshot) {
+    /**
+     * Returns the state for the next sample. Blocks.
+     *
+     * @param canMakeSnapshots is asked only while writes are slowed
+     */
+    Pacing apply(Path pgdata, Instant now, Lsn snapshot, BooleanSupplier canMakeSnapshots) {
         try {
             WritePace next = pace.after(now, PgControl.read(pgdata).checkpoint(), snapshot);
+            if (next.rate(now) > 0 && !canMakeSnapshots.getAsBoolean()) {
+                next = next.withoutProgress();
+            }
             long wanted = next.rate(now);
             return new Pacing(next, wanted, wanted == 0 && rate == 0 ? waited : PaceFile.update(pgdata, wanted));
         } catch (IOException e) {

@@ -83,7 +83,11 @@ final class ServerMonitor {
             Instant now = context.now();
             server.process()
                     .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {
-                        Pacing paced = before.apply(node.files().run().pgdata(spec), now, newest);
+                        Pacing paced = before.apply(
+                                node.files().run().pgdata(spec),
+                                now,
+                                newest,
+                                () -> node.files().canMakeSnapshots(spec));
                         ReadThroughFigures cache = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
                         return new StepResult.Sampled(

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double speed, Instant expectedBy) {
 
-    /** The longest time for which a Pageserver that has stopped can still slow a writer. */
+    /** The longest time for which a Pageserver that runs, but makes no snapshot, can still slow a writer. */
     static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
 
     /** Covers the Pageserver's delay before a snapshot, and the start of a redo worker. */
@@ -65,6 +65,11 @@ record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double 
         double needed = (later.isEmpty() ? bound : later.getLast().position().minus(newest)) / measured;
         long wait = Math.min(LONGEST_WAIT.toSeconds(), SHORTEST_WAIT.toSeconds() + (long) (2 * needed));
         return new WritePace(bound, newest, later, measured, now.plusSeconds(wait));
+    }
+
+    /** Returns a state that slows nothing until the next snapshot. */
+    WritePace withoutProgress() {
+        return new WritePace(bound, snapshot, checkpoints, speed, Instant.EPOCH);
     }
 
     /**

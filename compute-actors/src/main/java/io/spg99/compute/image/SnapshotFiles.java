@@ -15,6 +15,7 @@ import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -53,6 +54,11 @@ public final class SnapshotFiles implements StartFiles {
     @Override
     public Optional<PostgresBuilds> builds() {
         return images.builds();
+    }
+
+    @Override
+    public boolean canMakeSnapshots(TimelineId timeline) {
+        return pages.canMakeSnapshots(timeline);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -96,6 +97,11 @@ public interface StartFiles {
      * @param published end of the newest snapshot heard of
      */
     void advance(Path pgdata, Lsn published, RunningTransactions running) throws IOException;
+
+    /** Returns false while an outage prevents new snapshots. Blocks for one request to object storage. */
+    default boolean canMakeSnapshots(TimelineId timeline) {
+        return true;
+    }
 
     /** Stores the prewarm list of the server over {@code pgdata} for its successor. Does not block. */
     void share(Path pgdata);

@@ -16,6 +16,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.StringReader;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -330,6 +332,25 @@ class WriteLimitsTest {
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
         assertTrue(lagged.stop().orderly());
+    }
+
+    @Test
+    void givenAnOutageOfStorage_thenASlowdownEndsAtTheNextSample() throws IOException {
+        Path pgdata = database.platform.directory("paced");
+        Files.createDirectories(pgdata.resolve("global"));
+        Files.copy(
+                database.run.resolve(database.id).resolve("2/global/pg_control"), pgdata.resolve("global/pg_control"));
+        PaceFile.create(pgdata, database.platform.user());
+        Instant now = Instant.now();
+        Lsn snapshot = Lsn.ZERO.plus(1);
+        Pacing pacing = new Pacing(new WritePace(1024, snapshot, List.of(), MB, now.plusSeconds(60)), 0, Duration.ZERO);
+
+        pacing = pacing.apply(pgdata, now, snapshot, () -> true);
+        assertEquals(MB / 4, word(pgdata.resolve(PaceFile.NAME), 0));
+
+        pacing = pacing.apply(pgdata, now, snapshot, () -> false);
+        assertEquals(0, word(pgdata.resolve(PaceFile.NAME), 0));
+        assertEquals(0, pacing.apply(pgdata, now, snapshot, () -> true).rate(), "only a snapshot proves progress");
     }
 
     private static long word(Path file, int index) throws IOException {

@@ -40,6 +40,11 @@ public interface PageSource {
     /** Whether a read may take a network round trip, so that many should be in flight. */
     boolean isRemote();
 
+    /** Returns false if no Pageserver can be reached, or if object storage fails. Blocks for one request. */
+    default boolean canMakeSnapshots(TimelineId timeline) {
+        return true;
+    }
+
     /** Reads a store that is as near as a cache would be. */
     static PageSource local(ObjectStore objects) {
         return new PageSource() {

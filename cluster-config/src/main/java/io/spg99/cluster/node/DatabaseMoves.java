@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -85,11 +86,11 @@ final class DatabaseMoves implements GenerationHost.Listener {
     }
 
     synchronized CompletionStage<Done> awaitEnd(Duration patience) {
-        return AskPattern.ask(
-                started.orElseThrow().evacuation(),
-                Evacuation.AwaitEnd::new,
-                patience.plus(LAST_MOVES),
-                system.scheduler());
+        Duration limit = patience.plus(LAST_MOVES);
+        return AskPattern.ask(started.orElseThrow().evacuation(), Evacuation.AwaitEnd::new, limit, system.scheduler())
+                .toCompletableFuture()
+                // Pekko's timeout never fires if the cluster removes this node meanwhile, because its scheduler ends.
+                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     /**

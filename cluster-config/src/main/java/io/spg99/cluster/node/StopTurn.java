@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
@@ -186,7 +187,9 @@ final class StopTurn {
         ActorRef<Ask> actor = ActorRefResolver.get(system).resolveActorRef(member.address() + "/system/" + ACTOR);
         return AskPattern.ask(actor, Ask::new, limit, system.scheduler())
                 .handle((status, failure) -> Optional.ofNullable(status))
-                .toCompletableFuture();
+                .toCompletableFuture()
+                // Pekko's timeout never fires if the cluster removes this node meanwhile, because its scheduler ends.
+                .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private Peer peer(ClusterNode node, Optional<CompletableFuture<Optional<Status>>> answer) {

@@ -20,7 +20,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorRefResolver;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -136,6 +140,22 @@ class StopTurnTest {
 
         successor.ready().set(true);
         Awaitility.await().until(secondTurn::isDone);
+    }
+
+    @Test
+    void givenAMemberThatDoesNotAnswer_whenTheWaitingNodeIsRemoved_thenItStops() {
+        Running waiting = start("db1", true);
+        Running silent = start("db2", true);
+        awaitAllUp(waiting, silent);
+        ActorRef<Object> answers = ActorRefResolver.get(silent.system())
+                .resolveActorRef(silent.system().address() + "/system/stop-turn");
+        Adapter.toClassic(answers).tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
+
+        CompletableFuture<Running> turn = tellToStop(waiting, NEVER, NEVER);
+        Awaitility.await().until(() -> waiting.rounds().get() > 0);
+        waiting.stop();
+
+        Awaitility.await().until(turn::isDone);
     }
 
     @Test

@@ -1,4 +1,4 @@
-# SPG99 for development: docker compose up --wait
+# SPG99 for development: POSTGRES_PASSWORD=secret docker compose up --wait
 # docs/operations/docker.md says how to build the image, and how it differs from the postgres image.
 services:
   db:
@@ -6,7 +6,8 @@ services:
     # The image is in no registry.
     pull_policy: never
     environment:
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD to a password of your choice}
+      # Only 'docker compose up' needs this variable.
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-}
       POSTGRES_DB: app
       SPG99_ALLOW_PLAINTEXT: "true"
     ports:

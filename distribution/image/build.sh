@@ -68,6 +68,11 @@ for program in psql pg_isready createdb createuser dropdb; do
         echo "image: without $program, as this machine has none (Debian: apt-get install postgresql-client)" >&2
     fi
 done
+# An older pg_dump refuses this server, so the image has only that of its own PostgreSQL.
+for program in pg_dump pg_dumpall pg_restore; do
+    [ ! -x "$home/postgres/conda-forge-17/bin/$program" ] ||
+        ln -s "../lib/spg99/postgres/conda-forge-17/bin/$program" "$application/usr/bin/$program"
+done
 
 # libraries_of <file>...: of those that the system has
 libraries_of() {
@@ -87,8 +92,10 @@ for library in $(libraries_of "$base"/usr/bin/* "$base"/usr/lib/jvm/lib/*.so "$b
 done
 [ ! -d /usr/lib/locale/C.utf8 ] || cp -r /usr/lib/locale/C.utf8 "$base/usr/lib/locale/"
 
+# The second name is for 'docker exec --user postgres'.
 echo 'root:x:0:0::/:/bin/sh
-spg99:x:10099:10099::/var/lib/spg99:/bin/sh' >"$base/etc/passwd"
+spg99:x:10099:10099::/var/lib/spg99:/bin/sh
+postgres:x:10099:10099::/var/lib/spg99:/bin/sh' >"$base/etc/passwd"
 echo 'root:x:0:
 spg99:x:10099:' >"$base/etc/group"
 echo 'hosts: files dns' >"$base/etc/nsswitch.conf"
@@ -139,7 +146,7 @@ cat >"$work/load/config.json" <<END
  "config": {"User": "10099:10099", "WorkingDir": "/var/lib/spg99",
   "Entrypoint": ["/usr/lib/spg99/image/entrypoint"], "Cmd": ["dev", "--gateway-port", "5432"],
   "Env": ["PATH=/usr/bin", "HOME=/var/lib/spg99", "LC_ALL=C.UTF-8", "SPG99_JAVA_HOME=/usr/lib/jvm", "SPG99_CACHE=/tmp/spg99",
-   "SPG99_TRAINING=off", "PGHOST=127.0.0.1", "PGPASSFILE=/tmp/pgpass"],
+   "SPG99_TRAINING=off", "PGHOST=127.0.0.1", "PGUSER=postgres", "PGPASSFILE=/tmp/pgpass"],
   "Healthcheck": {"Test": ["CMD", "/usr/lib/spg99/image/health"], "Interval": 5000000000, "Timeout": 5000000000, "Retries": 6,
    "StartPeriod": 300000000000, "StartInterval": 500000000},
   "Labels": {"org.opencontainers.image.title": "SPG99", "org.opencontainers.image.version": "$version",

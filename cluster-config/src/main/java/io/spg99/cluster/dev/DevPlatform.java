@@ -346,7 +346,7 @@ public final class DevPlatform {
         if (!directory.hasDemo()) {
             first.login().ifPresent(login -> node.createTenant(TENANT, login));
             DemoDatabase.make(apiUrl(), apiKey, TENANT, first);
-            first.fill(node.credentials(TENANT, first.name()).orElseThrow(), gateway.port());
+            first.fill(node.credentials(TENANT, first.name()).orElseThrow(), gateway.port(), apiUrl(), apiKey);
             directory.demoMade();
         } else if (!IdleTimeout.parse(options.idleTimeout()).equals(Optional.of(IdleTimeout.DEFAULT))) {
             // The database still has the value that the option had at its creation.

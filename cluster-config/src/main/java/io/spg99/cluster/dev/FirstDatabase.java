@@ -74,11 +74,11 @@ public record FirstDatabase(String name, Optional<Credentials> login, Optional<P
     }
 
     /**
-     * Runs the program of {@link #init}, with the login in the variables of libpq.
+     * Runs the program of {@link #init}, with the login in the variables of libpq, and the API in those of {@code spg99}.
      *
      * @throws UserError if the program fails
      */
-    void fill(Credentials owner, int port) throws IOException {
+    void fill(Credentials owner, int port, String apiUrl, String apiKey) throws IOException {
         if (init.isEmpty()) {
             return;
         }
@@ -94,7 +94,11 @@ public record FirstDatabase(String name, Optional<Credentials> login, Optional<P
                         "PGPASSWORD",
                         owner.password(),
                         "PGDATABASE",
-                        name));
+                        name,
+                        "SPG99_URL",
+                        apiUrl,
+                        "SPG99_TOKEN",
+                        apiKey));
         int code = program.start().onExit().join().exitValue();
         if (code != 0) {
             throw new UserError("%s has failed with exit code %d. The next start begins again with empty data"

@@ -63,6 +63,7 @@ final class ControlRole {
     private final NodeHealth health;
     private final Optional<Revocations> revocations;
     private final NodeList nodes;
+    private final LastingGateway ownGateway;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
     private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
@@ -81,13 +82,19 @@ final class ControlRole {
 
     private final Optional<PodTokens> podTokens;
 
-    ControlRole(NodeContext node, NodeHealth health, NodeList nodes, Optional<Revocations> revocations) {
+    ControlRole(
+            NodeContext node,
+            NodeHealth health,
+            NodeList nodes,
+            Optional<Revocations> revocations,
+            LastingGateway ownGateway) {
         this.node = node;
         this.settings = node.settings();
         this.system = node.system();
         this.health = health;
         this.revocations = revocations;
         this.nodes = nodes;
+        this.ownGateway = ownGateway;
         this.kubernetes = KubernetesApi.of(node.config(), System.getenv());
         this.podTokens = kubernetes.map(
                 cluster -> new PodTokens(cluster::signingKeys, cluster.namespace(), InstantSource.system()));
@@ -266,9 +273,9 @@ final class ControlRole {
                 node.resources().blocking());
     }
 
-    /** The address for connection strings. Every Gateway serves every database, so any of them will do. */
+    /** The address for connection strings and jobs. Every Gateway serves every database, so any of them will do. */
     private String gatewayAddress() {
-        String configured = settings.doors().gatewayAddress();
+        String configured = ownGateway.hiddenAddress().orElse(settings.doors().gatewayAddress());
         return configured.isEmpty()
                 ? hosts(Role.GATEWAY).findFirst().orElse(settings.member().host()) + ":"
                         + settings.doors().gateway()

@@ -19,6 +19,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class LastingGateway {
 
+    private static final String HIDDEN_HOST = "127.0.0.1";
+
     private volatile Optional<GatewayServer> server = Optional.empty();
 
     private volatile boolean hidden;
@@ -31,6 +33,11 @@ public final class LastingGateway {
     /** The port of the started Gateway. */
     public int port() {
         return server.orElseThrow().port();
+    }
+
+    /** Returns {@code host:port} while the Gateway listens and is hidden. */
+    Optional<String> hiddenAddress() {
+        return server.filter(running -> hidden).map(running -> HIDDEN_HOST + ":" + running.port());
     }
 
     /** Moves a hidden Gateway to the address of its clients. Blocks. */
@@ -49,7 +56,7 @@ public final class LastingGateway {
             DatabaseLeases databases,
             MeterRegistry meters) {
         server.ifPresent(there -> there.joinCluster(system, tenants, databases, meters));
-        GatewaySettings first = hidden ? settings.withAddress("127.0.0.1", 0) : settings;
+        GatewaySettings first = hidden ? settings.withAddress(HIDDEN_HOST, 0) : settings;
         GatewayServer joined = server.orElseGet(() -> GatewayServer.start(system, first, tenants, databases, meters)
                 .toCompletableFuture()
                 .join());

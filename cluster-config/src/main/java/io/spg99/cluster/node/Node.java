@@ -111,7 +111,7 @@ public final class Node {
                         () -> settings.has(Role.SAFEKEEPER) ? discovery.unusable(safekeepers.group()) : Set.of(),
                         health::laggingSafekeepers));
         this.gateway = new GatewayRole(context, processGateway);
-        this.control = new ControlRole(context, health, nodes, revocations);
+        this.control = new ControlRole(context, health, nodes, revocations, processGateway);
         Cluster.get(system).registerOnMemberRemoved(() -> excluded.complete(null));
     }
 

@@ -65,6 +65,8 @@ class DockerIT {
                 cat >init/3.sh <<'END'
                 psql -v ON_ERROR_STOP=1 --username "$POSTGRES_USER" --dbname "$POSTGRES_DB" -c "CREATE DATABASE other"
                 psql -v ON_ERROR_STOP=1 -c "CREATE USER wiki PASSWORD 'own'" -c "CREATE DATABASE wiki OWNER wiki"
+                psql -v ON_ERROR_STOP=1 -c "GRANT ALL ON DATABASE other TO wiki" -c "ALTER DATABASE other SET work_mem = '5MB'"
+                spg99 db set demo/other --idle-timeout 7m
                 # The published port is still closed.
                 pg_isready --port 5432 || psql -c "INSERT INTO step (name) VALUES ('closed')"
                 END
@@ -76,8 +78,11 @@ class DockerIT {
                 "postgres",
                 run("psql other -Atc 'SELECT datdba::regrole FROM pg_database WHERE datname = current_database()'"));
         assertEquals("wiki", run("PGPASSWORD=own psql -U wiki wiki -qAtc 'CREATE TABLE page (); SELECT user'"));
+        assertEquals("5MB", run("PGPASSWORD=own psql -U wiki other -Atc 'SHOW work_mem'"));
+        assertHas("\"7m\"", laptop.run("docker compose exec -T db spg99 db show demo/other -o json"));
         assertHas("password authentication failed", laptop.refusal(LOGIN + "PGPASSWORD=wrong psql -c ''"));
         assertEquals("1", run("docker compose exec -T db psql -U postgres app -Atc 'SELECT 1'"));
+        assertEquals("1", run("docker compose exec -T --user postgres db psql app -Atc 'SELECT 1'"));
         assertEquals(
                 "2", run("unset PGPASSWORD; psql \"$(docker compose exec -T db spg99 dsn demo/app)\" -Atc 'SELECT 2'"));
         assertThePrintedAddressesWork(run("docker compose logs --no-log-prefix"));

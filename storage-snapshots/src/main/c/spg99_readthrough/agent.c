@@ -21,6 +21,7 @@ struct request
 #define NEED 1
 #define HINT 2
 #define ABANDON 3 /* the last NEED is not retried; its reply still comes */
+#define READ 4    /* a NEED for one block, which the agent may send instead of storing it */
 
 /* A signal ends a wait at once, unless it arrives just before the wait begins. */
 #define LOOK_FOR_INTERRUPT_MS 100
@@ -33,7 +34,9 @@ enum outcome
     INTERRUPTED
 };
 
-/* The reply is one 32-bit number. 0 means "check the map again", and any other value that the fetch has failed. */
+/* The reply is one 32-bit number. Any other value than these means that the fetch has failed. */
+#define LOOK_AGAIN 0
+#define BLOCK_FOLLOWS 2
 
 static int agent = -1;
 static pid_t agent_owner; /* the process that opened it; a child must not use its parent's connection */
@@ -82,7 +85,15 @@ void send_hint(struct entry *entry, uint32_t first, uint32_t count)
     errno = before;
 }
 
-static enum outcome receive(uint32_t *status, int64_t deadline_ms, bool interruptible)
+/* The agent sends a status and its block in one call, so the block has arrived. A NULL block is discarded. */
+static bool receive_block(void *block)
+{
+    static char discarded[BLOCK];
+
+    return recv(agent, block != NULL ? block : discarded, BLOCK, MSG_DONTWAIT) == BLOCK;
+}
+
+static enum outcome receive(uint32_t *status, void *block, int64_t deadline_ms, bool interruptible)
 {
     for (;;)
     {
@@ -100,7 +111,7 @@ static enum outcome receive(uint32_t *status, int64_t deadline_ms, bool interrup
         }
         got = recv(agent, status, sizeof(*status), MSG_DONTWAIT);
         if (got == (ssize_t) sizeof(*status))
-            return ANSWERED;
+            return *status != BLOCK_FOLLOWS || receive_block(block) ? ANSWERED : LOST;
         if (!(got < 0 && (errno == EAGAIN || errno == EINTR)))
             return LOST;
     }
@@ -118,7 +129,7 @@ static void abandon(struct request request)
  * Sends a request and reads its reply. It first waits for the reply to an abandoned request, so that a session whose
  * statements time out again and again does not pile up requests in the agent.
  */
-static enum outcome ask(struct request request, uint32_t *status, int64_t deadline_ms, bool interruptible)
+static enum outcome ask(struct request request, uint32_t *status, void *block, int64_t deadline_ms, bool interruptible)
 {
     enum outcome outcome;
 
@@ -126,32 +137,36 @@ static enum outcome ask(struct request request, uint32_t *status, int64_t deadli
         return LOST;
     if (abandoned)
     {
-        outcome = receive(status, deadline_ms, interruptible);
+        outcome = receive(status, NULL, deadline_ms, interruptible);
         if (outcome != ANSWERED)
             return outcome;
         abandoned = false;
     }
     if (send(agent, &request, sizeof(request), MSG_NOSIGNAL) != (ssize_t) sizeof(request))
         return LOST;
-    outcome = receive(status, deadline_ms, interruptible);
+    outcome = receive(status, block, deadline_ms, interruptible);
     if (outcome == INTERRUPTED)
         abandon(request);
     return outcome;
 }
 
-/* Returns 0 when the agent has fetched the blocks, and -1 with EIO if it fails or the deadline passes. */
-static int need(struct entry *entry, uint32_t first, uint32_t count, int64_t deadline_ms, bool interruptible)
+/*
+ * Returns 0 when the agent has fetched the blocks, and -1 with EIO if it fails or the deadline passes. If block is not
+ * NULL, the agent may put the one block there instead, and the result is 1.
+ */
+static int need(struct entry *entry, struct range range, void *block, int64_t deadline_ms, bool interruptible)
 {
-    struct request request = {NEED, (uint32_t) (entry - entries), first, count};
+    struct request request = {block != NULL ? READ : NEED, (uint32_t) (entry - entries), range.first,
+                              range.end - range.first};
     long nap_us = 1000;
 
     while (now_ms() < deadline_ms)
     {
         uint32_t status;
-        enum outcome outcome = ask(request, &status, deadline_ms, interruptible);
+        enum outcome outcome = ask(request, &status, block, deadline_ms, interruptible);
 
-        if (outcome == ANSWERED && status == 0)
-            return 0;
+        if (outcome == ANSWERED && (status == LOOK_AGAIN || status == BLOCK_FOLLOWS))
+            return status == BLOCK_FOLLOWS;
         if (outcome == ANSWERED)
             break;
         /* The agent is gone or restarts. A new connection keeps a late reply from answering the next request. */
@@ -193,7 +208,7 @@ static int await_blocks(struct entry *entry, uint32_t first, uint32_t end, bool 
             if (wait_more(&backoff) != 0)
                 return -1;
         }
-        else if (need(entry, first, end - first, deadline_ms, interruptible) != 0)
+        else if (need(entry, (struct range) {first, end}, NULL, deadline_ms, interruptible) != 0)
             return -1;
         else if ((state_of(entry, first) & READABLE) == 0 && wait_more(&backoff) != 0)
             return -1;
@@ -211,4 +226,10 @@ int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
 int ensure_blocks_for_read(struct entry *entry, uint32_t first, uint32_t end)
 {
     return await_blocks(entry, first, end, true);
+}
+
+/* Asks for one missing block, with the results of need. Does not return if the statement is cancelled meanwhile. */
+int read_missing_block(struct entry *entry, uint32_t number, void *block)
+{
+    return need(entry, (struct range) {number, number + 1}, block, now_ms() + limit_ms(), true);
 }

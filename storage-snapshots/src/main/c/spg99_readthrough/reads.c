@@ -69,6 +69,19 @@ ssize_t read_blocks(struct entry *entry, const struct io *io, struct scan *scan)
     /* A far source answers the hint and the read in the same round trip. A near one would do the hint's work first. */
     if (far)
         look_ahead(scan, entry, range, far, missing);
+    else if (missing && io->buffer != NULL && io->length == BLOCK && io->offset % BLOCK == 0)
+    {
+        int sent = read_missing_block(entry, range.first, io->buffer);
+
+        if (sent < 0)
+            return -1;
+        if (sent > 0)
+        {
+            look_ahead(scan, entry, range, far, missing);
+            return BLOCK;
+        }
+        hit = false;
+    }
     for (;;)
     {
         uint32_t evictions = __atomic_load_n(&entry->evictions, __ATOMIC_ACQUIRE);

@@ -150,6 +150,7 @@ int cut_blocks(struct entry *entry, uint32_t first);
 void send_hint(struct entry *entry, uint32_t first, uint32_t count);
 int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end);
 int ensure_blocks_for_read(struct entry *entry, uint32_t first, uint32_t end);
+int read_missing_block(struct entry *entry, uint32_t number, void *block);
 
 /* read_ahead.c */
 

@@ -23,10 +23,11 @@ import org.slf4j.LoggerFactory;
  * process -> agent   u32 kind, u32 index of the file in the map, u32 first block, u32 number of blocks
  *                    kind 1: the blocks are needed now; kind 2: they will be needed, and there is no reply
  *                    kind 3: the process has stopped waiting; the reply is due when no fetch is running for it
- * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable
+ *                    kind 4: as kind 1, for one block that the reply may bring
+ * agent -> process   u32: 0 read the map again, 1 the blocks are unavailable, 2 the block follows
  * </pre>
  */
-record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop loop) {
+record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, PassingReads passing, EventLoop loop) {
 
     /** All parts of the agent log under one name. */
     private static final Logger LOG = LoggerFactory.getLogger(ReadThrough.class);
@@ -39,16 +40,18 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
     private static final int KIND_NEED = 1;
     private static final int KIND_HINT = 2;
     private static final int KIND_ABANDON = 3;
+    private static final int KIND_READ = 4;
     private static final int STATUS_LOOK_AGAIN = 0;
     private static final int STATUS_UNAVAILABLE = 1;
+    private static final int STATUS_BLOCK_FOLLOWS = 2;
 
     private static final class Connection {
         final SocketChannel channel;
         final ByteBuffer requests =
                 ByteBuffer.allocate(REQUESTS_PER_READ * REQUEST_BYTES).order(ByteOrder.LITTLE_ENDIAN);
 
-        /** True from a need until its reply. */
-        boolean waiting;
+        /** True from a need until its reply. The source's thread sends a reply that has a block. */
+        volatile boolean waiting;
 
         /** Whether the process has given up its last need. */
         boolean abandoned;
@@ -116,7 +119,11 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
             if (valid && kind == KIND_HINT) {
                 fetcher.hint(new Piece(file, first, count));
             } else if (valid && kind == KIND_NEED && !connection.waiting) {
+                beginWait(connection);
                 need(connection, new Piece(file, first, count));
+            } else if (valid && kind == KIND_READ && count == 1 && !connection.waiting) {
+                beginWait(connection);
+                read(connection, new Piece(file, first, count));
             } else if (valid && kind == KIND_ABANDON) {
                 connection.abandoned = true;
             } else {
@@ -127,22 +134,41 @@ record AgentSocket(Path pgdata, PresenceMap map, BlockFetcher fetcher, EventLoop
         requests.compact();
     }
 
-    private void need(Connection connection, Piece piece) {
+    private static void beginWait(Connection connection) {
         connection.waiting = true;
         connection.abandoned = false;
+    }
+
+    private void read(Connection connection, Piece block) {
+        passing.read(block)
+                .ifPresentOrElse(
+                        fetch -> fetch.whenComplete((content, failure) -> {
+                            if (failure == null) {
+                                reply(connection, STATUS_BLOCK_FOLLOWS, content);
+                            } else {
+                                // The fetcher tries again, and reports a failure that lasts.
+                                loop.submit(() -> need(connection, block));
+                            }
+                        }),
+                        () -> need(connection, block));
+    }
+
+    private void need(Connection connection, Piece piece) {
         fetcher.need(
                 piece,
                 () -> !connection.abandoned && connection.channel.isOpen(),
-                available -> reply(connection, available));
+                available ->
+                        reply(connection, available ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE, ByteBuffer.allocate(0)));
     }
 
-    private void reply(Connection connection, boolean available) {
+    private void reply(Connection connection, int status, ByteBuffer content) {
         connection.waiting = false;
-        ByteBuffer status = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        status.putInt(available ? STATUS_LOOK_AGAIN : STATUS_UNAVAILABLE).flip();
+        ByteBuffer reply =
+                ByteBuffer.allocate(Integer.BYTES + content.remaining()).order(ByteOrder.LITTLE_ENDIAN);
+        reply.putInt(status).put(content).flip();
         try {
-            connection.channel.write(status);
-            if (status.hasRemaining()) {
+            connection.channel.write(reply);
+            if (reply.hasRemaining()) {
                 connection.channel.close(); // the process does not read its replies
             }
         } catch (IOException e) {

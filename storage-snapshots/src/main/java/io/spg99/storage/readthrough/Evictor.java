@@ -198,6 +198,18 @@ final class Evictor {
         return full;
     }
 
+    /** Whether the cache is below the size that an eviction leaves. Does not block. */
+    boolean hasRoom() {
+        return withoutHoles || statistics.estimatedFigures().residentBlocks() < limitBlocks - stepBlocks;
+    }
+
+    void countEvicted(int blocks) {
+        statistics.countEvicted(blocks);
+        if (limitBlocks - shareBlocks < shareBlocks) {
+            evictedNearShare.addAndGet(blocks);
+        }
+    }
+
     /** Counts blocks towards the next eviction. */
     void countFetched(int blocks) {
         fetchedSinceEviction.addAndGet(blocks);
@@ -513,10 +525,7 @@ final class Evictor {
         try {
             long offset = (long) first * RelationFile.BLOCK;
             program.punch(map.file(file).path(), offset, (long) (end - first) * RelationFile.BLOCK);
-            statistics.countEvicted(end - first);
-            if (limitBlocks - shareBlocks < shareBlocks) {
-                evictedNearShare.addAndGet(end - first);
-            }
+            countEvicted(end - first);
             return true;
         } catch (HolePunch.NoHolesException e) {
             withoutHoles = true;

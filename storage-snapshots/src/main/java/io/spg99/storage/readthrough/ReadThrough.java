@@ -26,6 +26,7 @@ import java.util.function.ToIntFunction;
  *   <li>{@link PresenceMap} says which blocks are local, and is shared with PostgreSQL's processes.
  *   <li>{@link AgentSocket} takes their requests, on the thread of the {@link EventLoop}.
  *   <li>{@link BlockFetcher} asks the source, and writes the blocks through {@link BlockFiles}.
+ *   <li>{@link PassingReads} fetches the blocks that a full cache does not store.
  *   <li>{@link Evictor} keeps the cache within its limit.
  *   <li>{@link CacheStatistics} counts.
  * </ul>
@@ -47,6 +48,7 @@ public final class ReadThrough implements AutoCloseable {
     private final CacheStatistics statistics;
     private final Evictor evictor;
     private final BlockFetcher fetcher;
+    private final PassingReads passing;
     private volatile boolean borrows;
 
     private ReadThrough(
@@ -66,6 +68,7 @@ public final class ReadThrough implements AutoCloseable {
         this.statistics = new CacheStatistics(pgdata, map);
         this.evictor = new Evictor(pgdata, shared, map, switchable, statistics, settings, loop::isClosed);
         this.fetcher = new BlockFetcher(pgdata, map, switchable, files, evictor, statistics, loop, settings);
+        this.passing = new PassingReads(map, switchable, evictor, statistics, settings.attemptLimit());
     }
 
     /**
@@ -131,7 +134,7 @@ public final class ReadThrough implements AutoCloseable {
         EventLoop loop = new EventLoop(pgdata, selector, settings.retryPause());
         ReadThrough agent = new ReadThrough(pgdata, shared, user, map, source, settings, loop);
         try {
-            new AgentSocket(pgdata, map, agent.fetcher, loop).listen(socket, user);
+            new AgentSocket(pgdata, map, agent.fetcher, agent.passing, loop).listen(socket, user);
         } catch (IOException e) {
             selector.close();
             throw e;

@@ -293,6 +293,32 @@ class ReadThroughPostgresTest {
         }
     }
 
+    @Test
+    void givenAFullCache_whenAReadIsCancelled_thenItsLateBlockDoesNotAnswerTheNextRead() throws Exception {
+        Silent source = new Silent();
+        Duration never = HANG.multipliedBy(2);
+        try (Started started = start(source, new ReadThroughSettings(never, never, Duration.ofMillis(50), 1 << 20));
+                Connection reader = started.cluster().connect("postgres")) {
+            // The start has filled the cache. The catalogs that this statement needs stay in the server's buffers.
+            String row = "select aid from accounts where ctid = '(%d,1)'";
+            long rowsOfABlock = Long.parseLong(value(reader, row.formatted(1))) - 1;
+
+            source.hold();
+            try {
+                SQLException error = assertThrows(
+                        SQLException.class,
+                        () -> value(reader, "set local statement_timeout = 300; " + row.formatted(1000)));
+                assertEquals("57014", error.getSQLState());
+            } finally {
+                source.release();
+            }
+
+            for (int block : List.of(2000, 1000)) {
+                assertEquals(block * rowsOfABlock + 1, Long.parseLong(value(reader, row.formatted(block))));
+            }
+        }
+    }
+
     private static void assertFails(String state, String reason, Future<String> statement) {
         Throwable cause = assertThrows(
                         ExecutionException.class, () -> statement.get(HANG.toSeconds(), TimeUnit.SECONDS))

@@ -937,6 +937,57 @@ class ReadThroughTest {
         await("it is within its limit").until(() -> agent.figures().residentBlocks() <= 32);
     }
 
+    /** Opens the agent again with a limit of 16 blocks, and fills its cache. */
+    private String openInFullCache(FileCalls process) throws Exception {
+        agent.close();
+        open(withReadLimit(HANG.multipliedBy(2)).withCacheLimit(16L * BLOCK));
+        agent.put(TABLE, 0, source.read(TABLE, 0, 15).toCompletableFuture().join());
+        return process.call("open base/5/16384");
+    }
+
+    @Test
+    void givenAFullCache_thenASingleBlockIsStoredOnlyAtItsSecondMiss() throws Exception {
+        try (FileCalls process = process()) {
+            String fd = openInFullCache(process);
+            for (int block = 90; block >= 50; block -= 10) {
+                assertEquals(content(block, 1), process.call("read " + fd + " " + block * BLOCK + " " + BLOCK));
+            }
+            ReadThroughFigures figures = agent.figures();
+            assertEquals(
+                    List.of(15L, 5L, 5L, 5L),
+                    List.of(
+                            figures.residentBlocks(),
+                            figures.misses(),
+                            figures.evictedBlocks(),
+                            agent.evictedNearShare()));
+
+            source.requests.clear();
+            for (int i = 0; i < 3; i++) {
+                assertEquals(content(90, 1), process.call("read " + fd + " " + 90 * BLOCK + " " + BLOCK));
+            }
+            assertEquals(List.of(new BlockRange(TABLE, 90, 1)), source.requests);
+
+            process.call("write " + fd + " " + 80 * BLOCK + " " + BLOCK + " 7");
+            assertEquals(bytes(1, 7), process.call("read " + fd + " " + 80 * BLOCK + " " + BLOCK));
+        }
+    }
+
+    @Test
+    void givenAFullCache_whenTheSourceFails_thenAReadOfASingleBlockIsTriedAgainOrFails() throws Exception {
+        try (FileCalls process = process()) {
+            String fd = openInFullCache(process);
+            source.failWith(new UnreadableBlocksException("damaged", new IOException("a wrong checksum")));
+            assertEquals("EIO", process.call("read " + fd + " " + 90 * BLOCK + " " + BLOCK));
+
+            source.requests.clear();
+            source.failWith(new IOException("away"));
+            process.begin("read " + fd + " " + 70 * BLOCK + " " + BLOCK);
+            await().until(() -> source.requests.size() > 2);
+            source.failWith(null);
+            assertEquals(content(70, 1), process.end());
+        }
+    }
+
     /** Opens the agent again with a share of 16 blocks. */
     private SharedDisk withSmallShare() throws IOException {
         agent.close();

@@ -1,19 +1,31 @@
 package io.spg99.storage.object;
 
-import java.util.regex.Pattern;
-
 /** The form that names of objects have, whatever stores them. */
 final class ObjectKey {
-
-    /** A word never begins with a dot: neither {@code ..} nor a directory of temporary files can be named. */
-    private static final Pattern FORM = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*");
 
     private static final int LONGEST = 900;
 
     private ObjectKey() {}
 
+    /**
+     * A word never begins with a dot, so neither {@code ..} nor a directory of temporary files can be named. Each read of
+     * a block checks its key, so this uses no regular expression.
+     */
     static boolean isValid(String key) {
-        return key.length() <= LONGEST && FORM.matcher(key).matches();
+        if (key.length() > LONGEST) {
+            return false;
+        }
+        boolean beginsWord = true;
+        for (int i = 0; i < key.length(); i++) {
+            char c = key.charAt(i);
+            boolean plain =
+                    (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
+            if (!plain && (beginsWord || (c != '.' && c != '/'))) {
+                return false;
+            }
+            beginsWord = c == '/';
+        }
+        return !beginsWord;
     }
 
     static String require(String key) {

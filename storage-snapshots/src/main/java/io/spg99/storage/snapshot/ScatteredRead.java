@@ -127,8 +127,9 @@ final class ScatteredRead {
 
     private void read(List<Stretch> batch, boolean keep) throws IOException {
         List<byte[]> stored = objects.read(batch.stream().map(Stretch::range).toList());
-        byte[] blocks = new byte[LayerFormat.GROUP * Blocks.SIZE];
-        try (ZstdDecompressCtx context = new ZstdDecompressCtx()) {
+        try (Decompressor decompressor = Decompressor.take()) {
+            ZstdDecompressCtx context = decompressor.context;
+            byte[] blocks = decompressor.group;
             for (int i = 0; i < batch.size(); i++) {
                 Stretch stretch = batch.get(i);
                 for (Map.Entry<Integer, List<Part>> group : stretch.groups().entrySet()) {

@@ -1,0 +1,31 @@
+package io.spg99.storage.snapshot;
+
+import com.github.luben.zstd.ZstdDecompressCtx;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+
+/**
+ * A zstd context and room for one group, for one thread until it is closed. Some are kept for reuse, because every
+ * read of one block needs both.
+ */
+final class Decompressor implements AutoCloseable {
+
+    private static final BlockingQueue<Decompressor> UNUSED = new ArrayBlockingQueue<>(16);
+
+    final ZstdDecompressCtx context = new ZstdDecompressCtx();
+    final byte[] group = new byte[LayerFormat.GROUP * Blocks.SIZE];
+
+    private Decompressor() {}
+
+    static Decompressor take() {
+        Decompressor unused = UNUSED.poll();
+        return unused == null ? new Decompressor() : unused;
+    }
+
+    @Override
+    public void close() {
+        if (!UNUSED.offer(this)) {
+            context.close();
+        }
+    }
+}

@@ -117,7 +117,11 @@ final class UploadWork {
         } while (!load.isDone());
         load.get();
         long wal = walEnd().minus(from);
-        if (added.keySet().stream().noneMatch(key -> key.startsWith(SNAPSHOTS))) {
+        // The snapshot of the wake can appear during the load, and has none of its WAL.
+        if (new SnapshotStore(objects, StorageBench.timeline(dev))
+                .newest()
+                .filter(last -> last.end().isAfter(from))
+                .isEmpty()) {
             System.out.println(
                     name + ": the load made no snapshot, so that of a stop counts; raise --seconds or --rate");
             database.rest();

@@ -30,7 +30,7 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
-    /** A snapshot that ends there was published: the database is told. */
+    /** The newest snapshot ends there. A repetition means that the next one is being made. */
     record SnapshotPublished(Lsn end) implements GenerationCommand {}
 
     /** The database's limits have changed. No answer. */

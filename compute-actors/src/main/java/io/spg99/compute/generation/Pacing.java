@@ -24,6 +24,10 @@ record Pacing(WritePace pace, long rate, Duration waited) {
         return new Pacing(WritePace.of(bound), 0, Duration.ZERO);
     }
 
+    Pacing withProgressAt(Instant time) {
+        return new Pacing(pace.withProgressAt(time), rate, waited);
+    }
+
     /**
      * Returns the state for the next sample. Blocks.
      *

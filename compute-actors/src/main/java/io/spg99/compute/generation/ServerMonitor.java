@@ -35,6 +35,9 @@ final class ServerMonitor {
     /** The end of the newest known snapshot; zero before the first. */
     private Lsn snapshot = Lsn.ZERO;
 
+    /** When the Pageserver last said that it is making the next snapshot. */
+    private Instant underWayAt = Instant.EPOCH;
+
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
 
@@ -64,6 +67,8 @@ final class ServerMonitor {
         if (end.isAfter(snapshot)) {
             snapshot = end;
             sampleOften();
+        } else if (end.equals(snapshot)) {
+            underWayAt = context.now();
         }
     }
 
@@ -79,7 +84,7 @@ final class ServerMonitor {
             Lsn newest = snapshot;
             WriterAddress address = server.address();
             Optional<ServerUsage> previous = usage;
-            Pacing before = pacing;
+            Pacing before = pacing.withProgressAt(underWayAt);
             Instant now = context.now();
             server.process()
                     .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  * Decides how fast a writer's large transactions may write, so that the WAL that is in no snapshot does not grow with
  * the size of a load. The lag counts up to the writer's last checkpoint, because no snapshot can contain later WAL.
  *
- * <p>Only a new snapshot proves that the Pageserver makes progress. Each one therefore gives the Pageserver's speed, and
- * a time by which the next is expected. After that time nothing is slowed.
+ * <p>Each new snapshot gives the Pageserver's speed, and a time by which the next is expected. After that time nothing is
+ * slowed, unless the Pageserver says that it is still working.
  *
  * @param bound       the lag in bytes beyond which writes are slowed; zero means never
  * @param snapshot    the end of the newest snapshot; zero before the first sample
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double speed, Instant expectedBy) {
 
-    /** The longest time for which a Pageserver that runs, but makes no snapshot, can still slow a writer. */
+    /** The longest time for which one snapshot counts as progress. */
     static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
 
     /** Covers the Pageserver's delay before a snapshot, and the start of a redo worker. */
@@ -29,6 +29,9 @@ record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double 
 
     /** Each second, a writer may write at least this part of the bound, however slow the Pageserver seems. */
     private static final int LEAST_RATE_PARTS = 128;
+
+    /** Until its speed is measured, the Pageserver is taken to replay this part of the bound in a second. */
+    private static final int ASSUMED_SPEED_PARTS = 16;
 
     /** The lag falls fast enough at this share of the Pageserver's speed. */
     private static final double LEAST_SHARE = 0.25;
@@ -67,7 +70,14 @@ record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double 
         return new WritePace(bound, newest, later, measured, now.plusSeconds(wait));
     }
 
-    /** Returns a state that slows nothing until the next snapshot. */
+    /** Returns the state after the Pageserver has said at that time that it is making a snapshot. */
+    WritePace withProgressAt(Instant time) {
+        Instant until = time.plus(SHORTEST_WAIT);
+        double known = speed > 0 ? speed : (double) bound / ASSUMED_SPEED_PARTS;
+        return until.isAfter(expectedBy) ? new WritePace(bound, snapshot, checkpoints, known, until) : this;
+    }
+
+    /** Returns a state that slows nothing until the next sign of progress. */
     WritePace withoutProgress() {
         return new WritePace(bound, snapshot, checkpoints, speed, Instant.EPOCH);
     }

@@ -350,7 +350,8 @@ class WriteLimitsTest {
 
         pacing = pacing.apply(pgdata, now, snapshot, () -> false);
         assertEquals(0, word(pgdata.resolve(PaceFile.NAME), 0));
-        assertEquals(0, pacing.apply(pgdata, now, snapshot, () -> true).rate(), "only a snapshot proves progress");
+        assertEquals(
+                0, pacing.apply(pgdata, now, snapshot, () -> true).rate(), "only the Pageserver can report progress");
     }
 
     private static long word(Path file, int index) throws IOException {

@@ -73,6 +73,15 @@ class WritePaceTest {
     }
 
     @Test
+    void givenALongFirstSnapshot_thenTheWriterIsSlowedOnlyWhileThePageserverReportsProgress() {
+        assertEquals(0, sample(0, 2000, 0));
+
+        pace = pace.withProgressAt(Instant.ofEpochSecond(1_800_000_300));
+        assertEquals(8, sample(309, 2000, 0));
+        assertEquals(0, sample(310, 2000, 0));
+    }
+
+    @Test
     void givenABoundOfZero_thenNothingIsSlowed() {
         pace = WritePace.of(0);
         makeSnapshotOf400In10Seconds();

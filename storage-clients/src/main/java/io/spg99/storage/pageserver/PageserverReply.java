@@ -11,7 +11,7 @@ public sealed interface PageserverReply extends StorageMessage {
     TimelineId timeline();
 
     /**
-     * The newest snapshot ends at {@code end}.
+     * The newest snapshot ends at {@code end}. It is repeated while a long one is being made.
      *
      * @param horizon     start of the first WAL segment that a start on it needs; everything before that is archived
      * @param storedBytes what object storage holds of the timeline, archived WAL included

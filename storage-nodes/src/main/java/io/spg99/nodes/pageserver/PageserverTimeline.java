@@ -35,7 +35,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *           Advance, less than that               waits for the snapshot's age                    -> due
  *           Forget                                answers, stops
  * due       the time has come                     a worker makes the snapshot                     -> working
- * working   Advance                               is remembered
+ * working   Advance                               is remembered; far ahead, it is told the newest snapshot again
  *           done                                  tells who asked; looks at what was remembered   -> resting
  *           postponed for its cost                waits for more WAL, or for the snapshot's age -> due
  *           failed                                tries again after a while                       -> due
@@ -73,6 +73,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     /** Who is told of snapshots; a database has one actor, and another after it has moved. */
     private static final int MOST_ASKERS = 4;
+
+    /** A writer hears of a running worker once it is ahead of it by this many times the WAL of one snapshot. */
+    private static final int FAR_AHEAD = 8;
 
     private final TimelineId timeline;
     private final PageserverSettings settings;
@@ -113,6 +116,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Instant pause = Instant.EPOCH;
 
     private Optional<RedoRun<SnapshotMaker.Result>> working = Optional.empty();
+    /** Where the running worker's WAL ends. */
+    private Lsn workingUpTo = Lsn.ZERO;
+
+    /** The last worker has failed, so a running one is no sign of progress. */
+    private boolean failing;
+
     private Optional<RedoRun<Boolean>> collecting = Optional.empty();
     private Optional<ActorRef<PageserverReply>> forgetting = Optional.empty();
 
@@ -187,8 +196,11 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
                 .isPresent();
-        if (askers.add(advance.replyTo()) || awaited) {
-            // Told again: it may have missed the answer.
+        boolean farAhead = working.isPresent()
+                && !failing
+                && advance.end().isAfter(workingUpTo.plus(FAR_AHEAD * settings.walForSnapshot()));
+        if (askers.add(advance.replyTo()) || awaited || farAhead) {
+            // The database may have missed the answer. Its writer takes a repetition as a sign of progress.
             snapshot.ifPresent(known -> advance.replyTo().tell(known));
         }
         boolean anew =
@@ -247,6 +259,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait);
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> maker.advance(job));
         working = Optional.of(run);
+        workingUpTo = job.end();
         workers.execute(run);
         getContext()
                 .pipeToSelf(
@@ -314,6 +327,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Behavior<Message> onDone(Done done) {
+        failing = false;
         working = Optional.empty();
         SnapshotSpacing spacing = settings.spacing();
         Optional<SnapshotCost> cost = done.result().cost();
@@ -351,6 +365,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Behavior<Message> onFailed(Failed failed) {
+        failing = true;
         working = Optional.empty();
         if (forgetting.isPresent()) {
             return forget();

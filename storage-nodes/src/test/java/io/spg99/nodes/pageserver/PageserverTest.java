@@ -208,6 +208,23 @@ class PageserverTest {
         expectSnapshot(0x1401000);
     }
 
+    @Test
+    void givenALongSnapshot_whenTheWriterIsFarAhead_thenItHearsTheNewestSnapshotAgain() throws Exception {
+        advance(0x1001000, true);
+        maker.next();
+        expectSnapshot(0x1001000);
+        maker.blocked = true;
+        advance(0x1401000, false);
+        maker.next();
+
+        advance(0x1801000, false);
+        advance(0x4001000, false);
+        pageserver.tell(new PageserverCommand.Forget(BASE.timeline(), asker.getRef()));
+
+        expectSnapshot(0x1001000);
+        asker.expectMessage(new PageserverReply.Forgotten(BASE.timeline()));
+    }
+
     /** Returns a Pageserver with a snapshot at 0x1001000, whose next one costs as much as 16 MB of WAL pay for. */
     private ActorRef<PageserverCommand> withCostlyWork(Duration age) throws InterruptedException {
         Duration delay = Duration.ofMillis(1);

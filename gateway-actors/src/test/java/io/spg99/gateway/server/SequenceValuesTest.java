@@ -133,12 +133,12 @@ class SequenceValuesTest extends TwoServerConnections {
     @Test
     void givenAValue_whenTheDatabaseSleepsOrItsWriterMoves_thenTheSessionKeepsIt() throws Exception {
         Connection client = connectWith();
-        execute(client, "CREATE SEQUENCE moving START 41; SELECT nextval('moving')");
+        execute(client, "CREATE SEQUENCE travelling START 41; SELECT nextval('travelling')");
         for (LeaseEvent.Reason reason : List.of(LeaseEvent.Reason.STOPPED, LeaseEvent.Reason.WRITER_LOST)) {
             gateway.replaceWriter(reason);
-            assertEquals("41 41", query(client, "SELECT lastval() || ' ' || currval('moving')"));
+            assertEquals("41 41", query(client, "SELECT lastval() || ' ' || currval('travelling')"));
         }
-        assertEquals("42", query(client, "SELECT nextval('moving')"));
+        assertEquals("42", query(client, "SELECT nextval('travelling')"));
     }
 
     @Test

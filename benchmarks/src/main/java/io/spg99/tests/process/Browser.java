@@ -21,6 +21,12 @@ import java.util.concurrent.locks.LockSupport;
 /** One window of a real Chromium without a screen, steered by the WebDriver protocol. Whatever is looked for is waited for. */
 public final class Browser implements AutoCloseable {
 
+    /**
+     * The name of a JUnit resource lock. Chromium fails its running requests whenever a link or an address of the machine
+     * changes, so a test that changes one must not run beside a browser.
+     */
+    public static final String HOST_NETWORK = "host-network";
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Only a hang reaches it, also on a slow and busy machine. */

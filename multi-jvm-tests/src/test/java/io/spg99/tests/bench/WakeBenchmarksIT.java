@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.ProcessOutput;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +14,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The benchmarks of wakes, and of databases that sleep or idle. */
 @Slow
+@ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class WakeBenchmarksIT {
 
     static Stream<SmallestForm> forms() {

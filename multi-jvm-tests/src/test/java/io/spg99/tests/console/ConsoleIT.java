@@ -35,10 +35,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Walks through the Console in a real browser, against a running platform. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsoleIT {
 
     private Path directory = Path.of("");

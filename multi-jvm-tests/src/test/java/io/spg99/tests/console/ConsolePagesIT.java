@@ -37,10 +37,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.ResourceAccessMode;
+import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** What every page of the Console owes to those who use it, and the texts that it gives them to paste. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ResourceLock(value = Browser.HOST_NETWORK, mode = ResourceAccessMode.READ)
 class ConsolePagesIT {
 
     /** What keeps somebody from using a page. */

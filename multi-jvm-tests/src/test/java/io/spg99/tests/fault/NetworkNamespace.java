@@ -11,6 +11,7 @@ import java.util.List;
 /**
  * A Linux network namespace with one cable to the machine's own, which can be cut in the kernel: packets are lost, and both
  * ends go on believing in their connections. A {@link Forwarder} in there is the way to a {@link FaultyLink} out here.
+ * A test that uses it needs the lock {@link io.spg99.tests.process.Browser#HOST_NETWORK}.
  */
 final class NetworkNamespace implements AutoCloseable {
 

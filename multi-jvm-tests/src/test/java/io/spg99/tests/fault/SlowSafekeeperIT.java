@@ -9,6 +9,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.fault.FaultyLink.Direction;
 import io.spg99.tests.fault.FaultyLink.End;
+import io.spg99.tests.process.Browser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Slow
 @ExtendWith(SharedPlatform.class)
 @ResourceLock(SharedPlatform.LOCK)
+@ResourceLock(Browser.HOST_NETWORK)
 class SlowSafekeeperIT {
 
     private static final Duration DELAY = Duration.ofMillis(300);

@@ -188,7 +188,7 @@ final class StorageBench extends Benchmark {
     private static long compressed(SnapshotStore store, Manifest manifest, Path noImage) throws IOException {
         SnapshotReader reader = new SnapshotReader(store, manifest, noImage);
         Groups groups = new Groups();
-        for (SnapshotFile file : manifest.files()) {
+        for (SnapshotFile file : manifest.dataFiles()) {
             for (SnapshotFile.Run run : reader.runs(file)) {
                 if (run.layer() >= 0) {
                     reader.read(file, run.first(), run.count(), (first, count, bytes, offset) -> {

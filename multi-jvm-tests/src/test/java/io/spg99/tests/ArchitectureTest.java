@@ -71,7 +71,7 @@ class ArchitectureTest {
                     "postgres-runtime"),
             new MavenModule(
                     "storage-snapshots",
-                    "storage.snapshot storage.readthrough storage.pages storage.retention storage.backup",
+                    "storage.snapshot storage.patch storage.readthrough storage.pages storage.retention storage.backup",
                     STORAGE),
             new MavenModule("storage-nodes", "nodes..", STORAGE + " pg-wire"),
             new MavenModule("compute-actors", "compute..", STORAGE),

@@ -147,6 +147,7 @@ final class ControlRole {
                 Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+        node.spawn(PatchGate.serve(catalog, nodes::membersWithout), "patch-gate");
         node.spawn(
                 GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");
         SqlRunner sql = new SqlRunner(

@@ -32,27 +32,27 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
     private static final String SETTING = "spg99.pageserver.max-manifest-version";
 
     private final InstantSource clock;
-    private final boolean onlyVersion1;
+    private final int newestVersion;
     private final Supplier<List<Set<String>>> members;
     private volatile Instant oldMemberMayReturnUntil = Instant.MIN;
 
     /** @param members returns the roles of each member, reachable or not; none until this node has joined */
-    ManifestFormats(InstantSource clock, boolean onlyVersion1, Supplier<List<Set<String>>> members) {
+    ManifestFormats(InstantSource clock, int newestVersion, Supplier<List<Set<String>>> members) {
         this.clock = clock;
-        this.onlyVersion1 = onlyVersion1;
+        this.newestVersion = newestVersion;
         this.members = members;
     }
 
     /** Follows the setting and the members of the node's cluster. */
     static ManifestFormats of(NodeContext node) {
         int most = node.config().getInt(SETTING);
-        if (most != 1 && most != 2) {
-            throw new ConfigException.BadValue(node.config().getValue(SETTING).origin(), SETTING, "use 1 or 2");
+        if (most < 1 || most > 3) {
+            throw new ConfigException.BadValue(node.config().getValue(SETTING).origin(), SETTING, "use 1, 2 or 3");
         }
         Cluster cluster = Cluster.get(node.system());
         ManifestFormats formats = new ManifestFormats(
                 InstantSource.system(),
-                most == 1,
+                most,
                 () -> StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                         .map(Member::getRoles)
                         .toList());
@@ -79,7 +79,7 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
     @Override
     public ManifestFormat get() {
         List<Set<String>> now = members.get();
-        if (onlyVersion1 || !now.stream().allMatch(roles -> roles.contains(READS_VERSION_2))) {
+        if (newestVersion == 1 || !now.stream().allMatch(roles -> roles.contains(READS_VERSION_2))) {
             return ManifestFormat.VERSION_1;
         }
         return now.isEmpty() || clock.instant().isBefore(oldMemberMayReturnUntil)
@@ -90,6 +90,11 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
     /** Returns true if history may be deleted, and WAL compressed. It waits for an older member that may only be restarting. */
     boolean allowsDeletion() {
         return get() == ManifestFormat.VERSION_2_IF_LARGE;
+    }
+
+    /** Returns whether the setting allows patches. They also need the consent of {@link PatchGate}. */
+    boolean allowsPatches() {
+        return newestVersion >= 3;
     }
 
     /** Returns the reason, for users, if no branch or restore may be made now. */

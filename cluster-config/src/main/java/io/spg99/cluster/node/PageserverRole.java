@@ -77,18 +77,20 @@ final class PageserverRole {
         Clock clock = Clock.systemUTC();
         WalUploader uploader = new WalUploader(
                 objects, identity, formats::allowsDeletion, node.resources().meters());
+        PatchGate gate = new PatchGate(node.system());
         RedoWorker worker = RedoWorker.open(
-                storage.binaries(),
-                storage.user(),
-                images,
-                objects,
-                identity,
-                library,
-                postgres.resolve("redo"),
-                settings,
-                clock,
-                formats,
-                uploader);
+                        storage.binaries(),
+                        storage.user(),
+                        images,
+                        objects,
+                        identity,
+                        library,
+                        postgres.resolve("redo"),
+                        settings,
+                        clock,
+                        formats,
+                        uploader)
+                .withPatches(() -> formats.allowsPatches() && gate.getAsBoolean());
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
         Sealer sealer = Sealer.open(

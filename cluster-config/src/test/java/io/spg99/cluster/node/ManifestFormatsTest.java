@@ -19,7 +19,7 @@ class ManifestFormatsTest {
 
     private Instant now = Instant.EPOCH;
     private List<Set<String>> members = List.of();
-    private final ManifestFormats formats = new ManifestFormats(() -> now, false, () -> members);
+    private final ManifestFormats formats = new ManifestFormats(() -> now, 3, () -> members);
 
     private ManifestFormat given(List<Set<String>> present) {
         members = present;
@@ -39,7 +39,7 @@ class ManifestFormatsTest {
 
         now = now.plus(ManifestFormats.RESTART_TIME);
         assertTrue(formats.allowsDeletion());
-        assertEquals(ManifestFormat.VERSION_1, new ManifestFormats(() -> now, true, () -> members).get());
+        assertEquals(ManifestFormat.VERSION_1, new ManifestFormats(() -> now, 1, () -> members).get());
     }
 
     @Test

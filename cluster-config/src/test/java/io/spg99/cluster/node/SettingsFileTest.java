@@ -78,7 +78,8 @@ class SettingsFileTest {
                         "reads-format-5",
                         "knows-safekeeper-groups",
                         "reads-format-7",
-                        "reads-format-8"),
+                        "reads-format-8",
+                        "reads-format-9"),
                 all.getStringList("pekko.cluster.roles"));
     }
 

@@ -7,6 +7,7 @@ import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -96,6 +97,11 @@ public final class Catalog implements AutoCloseable {
     /** Whether programs without this format refuse to start. */
     public CompletionStage<Boolean> requires(Format format) {
         return sql.transaction(connection -> version(connection) >= format.catalogVersion());
+    }
+
+    /** Whether the upgrade to this release began less than that ago. A platform that this release made has had none. */
+    public CompletionStage<Boolean> wasUpgradedWithin(Duration time) {
+        return sql.transaction(connection -> Migrations.wasUpgradedWithin(connection, time));
     }
 
     /** Requires format 3. Call it before a timeline is made that shares layers with another. */

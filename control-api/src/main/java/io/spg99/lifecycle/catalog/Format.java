@@ -22,7 +22,10 @@ public enum Format {
     /** A node without it would drop a database's locale, and could not read the event of a rename or a kept deletion. */
     V7(7, "reads-format-7", 13),
     /** A node without it would accept the old password of a shared role, and would not know the new one. */
-    V8(8, "reads-format-8", 15);
+    V8(8, "reads-format-8", 15),
+
+    /** A node without it would take a manifest with patches for damaged. */
+    V9(9, "reads-format-9", 16);
 
     private final int number;
     private final String role;

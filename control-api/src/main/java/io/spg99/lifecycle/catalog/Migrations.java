@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 
 /** Brings the catalog's tables to what this program needs: numbered SQL files, each run once, in its own transaction. */
@@ -33,7 +34,7 @@ final class Migrations {
      */
     static final int KEEPS_DELETED = 14;
 
-    static final int NEWEST = Format.V8.catalogVersion();
+    static final int NEWEST = Format.V9.catalogVersion();
 
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
@@ -87,6 +88,7 @@ final class Migrations {
                     statement.execute(script("shared-roles.sql"));
                     statement.execute(script("role-shares.sql"));
                     statement.execute(script("tenant-locales.sql"));
+                    statement.execute(script("upgrades.sql").formatted(NEWEST, version > 0));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");
@@ -100,6 +102,16 @@ final class Migrations {
                 connection,
                 "INSERT INTO catalog.migration (version) VALUES (?) ON CONFLICT DO NOTHING",
                 format.catalogVersion());
+    }
+
+    /** Returns whether this catalog was made by an earlier release, and first opened by this one less than that ago. */
+    static boolean wasUpgradedWithin(Connection connection, Duration time) throws SQLException {
+        return one(
+                connection,
+                "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > now() - ? * interval '1 s')",
+                row -> row.getBoolean(1),
+                NEWEST,
+                time.toSeconds());
     }
 
     static int version(Connection connection) throws SQLException {

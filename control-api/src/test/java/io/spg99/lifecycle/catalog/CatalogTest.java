@@ -792,6 +792,27 @@ class CatalogTest {
     }
 
     @Test
+    void givenACatalogOfAnEarlierRelease_whenItIsOpened_thenOnlyItsFirstOpeningCountsAsTheUpgrade()
+            throws SQLException {
+        Duration week = Duration.ofDays(7);
+        catalog.close();
+        catalog = open();
+        assertFalse(get(catalog.wasUpgradedWithin(week)), "this release has made it");
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            statement.execute("DROP TABLE catalog.upgrade");
+            catalog.close();
+            catalog = open();
+            assertTrue(get(catalog.wasUpgradedWithin(week)));
+
+            statement.execute("UPDATE catalog.upgrade SET at = at - interval '169 hours'");
+            catalog.close();
+            catalog = open();
+            assertFalse(get(catalog.wasUpgradedWithin(week)));
+        }
+    }
+
+    @Test
     void givenAMemberWithoutAFormat_thenItsFeaturesAreRefused_andTheirFirstUseLaterRecordsTheVersion() {
         for (Format format : Format.values()) {
             Feature feature = new Feature("this", format);

@@ -26,8 +26,9 @@ class FormatTest {
                         "reads-format-5 11",
                         "knows-safekeeper-groups 12",
                         "reads-format-7 13",
-                        "reads-format-8 15"),
-                Stream.of(3, 5, 6, 7, 8)
+                        "reads-format-8 15",
+                        "reads-format-9 16"),
+                Stream.of(3, 5, 6, 7, 8, 9)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -64,7 +65,9 @@ class FormatTest {
                         Format.V7,
                         Set.of("RENAME", "DATABASES_BY_SQL", "UNDELETE", "NO_WAL_FOR_SERVERS"),
                         Format.V8,
-                        Set.of("SHARED_ROLES", "TENANT_LOCALE")),
+                        Set.of("SHARED_ROLES", "TENANT_LOCALE"),
+                        Format.V9,
+                        Set.of("PATCHES")),
                 features);
     }
 

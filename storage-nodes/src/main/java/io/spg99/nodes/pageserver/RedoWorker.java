@@ -63,6 +63,9 @@ public final class RedoWorker implements SnapshotMaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedoWorker.class);
 
+    /** Less WAL than this is replayed without a look at the blocks that it changes. */
+    private static final long LITTLE_WAL = 128 << 10;
+
     private final Replayer replayer;
     private final BaseFiles images;
     private final ObjectStore objects;
@@ -73,6 +76,7 @@ public final class RedoWorker implements SnapshotMaker {
     private final Supplier<ManifestFormat> format;
     private final WalUploader uploader;
     private final BooleanSupplier mayDelete;
+    private final BooleanSupplier mayPatch;
     private final SnapshotRetention retention;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
@@ -106,7 +110,8 @@ public final class RedoWorker implements SnapshotMaker {
             WalUploader uploader)
             throws IOException {
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt);
+        return new RedoWorker(
+                replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt, () -> false);
     }
 
     /** A worker that archives raw segments, which every release reads. */
@@ -124,7 +129,7 @@ public final class RedoWorker implements SnapshotMaker {
             throws IOException {
         WalUploader uploader = new WalUploader(objects, identity, () -> false);
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true, () -> false);
     }
 
     /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
@@ -151,7 +156,8 @@ public final class RedoWorker implements SnapshotMaker {
             Clock clock,
             Supplier<ManifestFormat> format,
             WalUploader uploader,
-            BooleanSupplier mayDelete) {
+            BooleanSupplier mayDelete,
+            BooleanSupplier mayPatch) {
         this.replayer = replayer;
         this.images = replayer.images();
         this.objects = objects;
@@ -162,7 +168,17 @@ public final class RedoWorker implements SnapshotMaker {
         this.format = format;
         this.uploader = uploader;
         this.mayDelete = mayDelete;
+        this.mayPatch = mayPatch;
         this.retention = new SnapshotRetention(settings.retention(), SnapshotRetention.PARALLEL);
+    }
+
+    /**
+     * Returns a worker to use instead of this one, which stores scattered changes as patches.
+     *
+     * @param allowed asked for each snapshot that would have some; it may block
+     */
+    public RedoWorker withPatches(BooleanSupplier allowed) {
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, allowed);
     }
 
     @Override
@@ -218,11 +234,16 @@ public final class RedoWorker implements SnapshotMaker {
                 return new Advanced(newest, archived);
             }
             Lsn end = commits.walker().checkpointEnd();
-            Optional<Map<RelationFile, BitSet>> blocks =
-                    job.mayWait() ? Optional.of(changedBlocks(job, before, fetched, end)) : Optional.empty();
-            Optional<SnapshotCost> estimate = blocks.map(
-                    changed -> SnapshotCost.estimate(end.minus(before.end()), changed.values(), before.layers()));
-            if (estimate.isPresent() && settings.spacing().shortfall(estimate.get()) > 0) {
+            long walBytes = end.minus(before.end());
+            Optional<Map<RelationFile, BitSet>> blocks = job.mayWait() || walBytes > LITTLE_WAL
+                    ? Optional.of(changedBlocks(job, before, fetched, end))
+                    : Optional.empty();
+            boolean patches = blocks.isPresent()
+                    && SnapshotCost.suitsPatches(walBytes, blocks.get().values())
+                    && mayPatch.getAsBoolean();
+            Optional<SnapshotCost> estimate = blocks.filter(changed -> job.mayWait())
+                    .map(changed -> SnapshotCost.estimate(walBytes, changed.values(), before.layers()));
+            if (!patches && estimate.isPresent() && settings.spacing().shortfall(estimate.get()) > 0) {
                 return new Advanced(newest, archived, estimate, true);
             }
             SnapshotReader reader = new SnapshotReader(store, before, image);
@@ -230,7 +251,7 @@ public final class RedoWorker implements SnapshotMaker {
             try (Replay replay = new Replay(replayer, reader, image)) {
                 replay.layFiles(job.base());
                 blocks.ifPresent(replay::readAhead);
-                made = redo(job, store, reader, replay, commits, fetched);
+                made = redo(job, store, reader, replay, commits, fetched, patches);
             }
             return new Advanced(
                     Optional.of(made), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
@@ -252,7 +273,8 @@ public final class RedoWorker implements SnapshotMaker {
             SnapshotReader reader,
             Replay replay,
             CommitCollector commits,
-            Path fetched)
+            Path fetched,
+            boolean patches)
             throws IOException {
         Manifest before = reader.manifest();
         WalRecordWalker records = commits.walker();
@@ -267,7 +289,12 @@ public final class RedoWorker implements SnapshotMaker {
                     + job.base().timeline() + " target=" + records.checkpoint() + " actual=" + control.checkpoint());
         }
         SnapshotBuilder.Target target = new SnapshotBuilder.Target(
-                history.last().generation(), control.redo(), end, clock, random.nextLong(), format.get());
+                history.last().generation(),
+                control.redo(),
+                end,
+                clock,
+                random.nextLong(),
+                patches ? ManifestFormat.WITH_PATCHES : format.get());
         Manifest manifest = replay.storeChanges(store, target);
         CommitCollector.Collected collected = commits.atCheckpoint();
         new CommitSummaries(store).put(SnapshotStore.name(manifest), collected.summary(), collected.notable());

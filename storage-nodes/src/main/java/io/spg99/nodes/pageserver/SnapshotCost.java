@@ -16,6 +16,9 @@ import java.util.List;
  */
 public record SnapshotCost(long wal, long uploaded, long extent) {
 
+    private static final int FEWEST_PATCHES = 1024;
+    private static final int MOST_WAL_FOR_A_PATCH = 2048;
+
     /**
      * Estimates a snapshot that is not made yet. It leaves out new blocks, because they take no more than their WAL.
      *
@@ -31,6 +34,12 @@ public record SnapshotCost(long wal, long uploaded, long extent) {
                 .mapToLong(file -> file.length() - file.nextSetBit(0))
                 .sum();
         return new SnapshotCost(wal, blocks * bytesPerBlock, extent * RelationFile.BLOCK);
+    }
+
+    /** Returns whether WAL changes so many existing blocks, and so little in each, that patches are worth their reads. */
+    static boolean suitsPatches(long wal, Collection<BitSet> changed) {
+        long blocks = changed.stream().mapToLong(BitSet::cardinality).sum();
+        return blocks >= FEWEST_PATCHES && wal <= blocks * MOST_WAL_FOR_A_PATCH;
     }
 
     SnapshotCost withUploaded(long bytes) {

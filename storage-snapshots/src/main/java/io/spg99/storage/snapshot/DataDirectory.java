@@ -142,7 +142,7 @@ public record DataDirectory(Path root) {
     public void hydrate(SnapshotReader snapshot, Content present, OsUser user) throws IOException {
         Manifest manifest = snapshot.manifest();
         makeSameNames(manifest, present, user);
-        List<SnapshotFile> differing = manifest.files().stream()
+        List<SnapshotFile> differing = manifest.dataFiles().stream()
                 .filter(file -> !file.isInImage(present.files().get(file.path())))
                 .toList();
         write(snapshot, differing, user);

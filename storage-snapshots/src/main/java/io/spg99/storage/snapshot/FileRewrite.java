@@ -48,6 +48,23 @@ final class FileRewrite {
         return runs.finish();
     }
 
+    /** Does the same for a patch file. */
+    List<Run> apply(FileChange file, NewPatches patches) throws IOException {
+        byte[] patch = new byte[Blocks.SIZE];
+        int next = 0;
+        for (int at = file.written().nextSetBit(0); at >= 0; at = file.written().nextSetBit(next)) {
+            carryOver(next, at);
+            next = at + 1;
+            if (patches.take(file.known(), at, patch)) {
+                layers.add(patch, 0, runs);
+            } else {
+                runs.add(1, SnapshotFile.ZEROS, 0);
+            }
+        }
+        carryOver(next, file.blocks());
+        return runs.finish();
+    }
+
     private void add(byte[] bytes, int count) throws IOException {
         for (int from = 0; from < count * Blocks.SIZE; from += Blocks.SIZE) {
             if (Arrays.equals(bytes, from, from + Blocks.SIZE, ZEROS, 0, Blocks.SIZE)) {

@@ -24,9 +24,14 @@ record FileRuns(List<Run> all) {
         return parts;
     }
 
+    /** The run that holds a block, which the file has. */
+    Run at(int block) {
+        return all.get(indexOf(block));
+    }
+
     /** The part of a run around {@code block}, which the file has, that is in one group of a layer. */
     Run groupAround(int block) {
-        Run run = all.get(indexOf(block));
+        Run run = at(block);
         int inGroup = Math.floorMod(run.position() + block - run.first(), LayerFormat.GROUP);
         return run.part(
                 Math.max(run.first(), block - inGroup), Math.min(run.end(), block - inGroup + LayerFormat.GROUP));

@@ -4,8 +4,6 @@ import com.github.luben.zstd.Zstd;
 import io.spg99.storage.readthrough.RelationFile;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
-import java.io.EOFException;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,9 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -48,10 +44,9 @@ public final class LayerRebuild {
     private final List<LayerCopy> copies = new ArrayList<>();
     /** The positions of the blocks that some manifest needs. */
     private final BitSet needed = new BitSet();
-    /** By position: the blocks that the replay has. */
-    private final Map<Integer, FilePart> replayed = new HashMap<>();
 
-    private @Nullable SnapshotReader replay;
+    private @Nullable ReplayedBlocks replayed;
+    private @Nullable LostBases bases;
 
     /**
      * @param cache may have parts of the layer
@@ -84,25 +79,32 @@ public final class LayerRebuild {
 
     /** Returns whether no copy has one of the needed blocks. */
     public boolean needsReplay() {
-        return needed.stream()
-                .map(position -> position / LayerFormat.GROUP)
-                .distinct()
-                .anyMatch(group -> copies.stream().noneMatch(copy -> copy.isVerified(group)));
+        return !neededAndLost().isEmpty();
+    }
+
+    private BitSet neededAndLost() {
+        BitSet lost = new BitSet();
+        needed.stream()
+                .filter(position -> copies.stream().noneMatch(copy -> copy.isVerified(position / LayerFormat.GROUP)))
+                .forEach(lost::set);
+        return lost;
+    }
+
+    /**
+     * Returns the blocks that {@link #useReplay} cannot give. The layer gets those that the caller finds.
+     *
+     * @param scratch a temporary file, which the caller deletes after {@link #write}
+     */
+    public LostBases lostBases(Manifest original, Path scratch) throws IOException {
+        SnapshotStore store = new SnapshotStore(layer.objects(), original.timeline());
+        // Only patches are read, and they are never in the base image.
+        bases = new LostBases(layer, neededAndLost(), new SnapshotReader(store, original, scratch), scratch);
+        return bases;
     }
 
     /** @param again a snapshot with the same end as {@code original}, which was made without this layer */
     public void useReplay(Manifest original, SnapshotReader again) throws IOException {
-        replay = again;
-        for (StoredLayer.Use use : layer.uses(original)) {
-            SnapshotFile.Run run = use.run();
-            Optional<SnapshotFile> file = again.manifest()
-                    .file(use.file().path())
-                    .filter(found ->
-                            run.first() >= 0 && found.size() == use.file().size());
-            for (int i = 0; file.isPresent() && i < run.count(); i++) {
-                replayed.put(run.position() + i, new FilePart(file.get(), run.first() + i, 1));
-            }
-        }
+        replayed = new ReplayedBlocks(layer, original, again);
     }
 
     /** Writes the layer to a file. The result is empty if that layer would be no better than the stored one. */
@@ -164,25 +166,17 @@ public final class LayerRebuild {
         byte[] blocks = new byte[LayerFormat.blocksIn(group, source.blocks()) * Blocks.SIZE];
         for (int at = 0; at < blocks.length; at += Blocks.SIZE) {
             int position = group * LayerFormat.GROUP + at / Blocks.SIZE;
-            if (!readReplayed(position, blocks, at) && needed.get(position)) {
+            Optional<byte[]> block = bases == null ? Optional.empty() : bases.at(position);
+            if (block.isEmpty() && replayed != null) {
+                block = replayed.at(position);
+            }
+            if (block.isPresent()) {
+                System.arraycopy(block.get(), 0, blocks, at, Blocks.SIZE);
+            } else if (needed.get(position)) {
                 return Optional.empty();
             }
         }
         return Optional.of(blocks);
-    }
-
-    private boolean readReplayed(int position, byte[] into, int at) throws IOException {
-        FilePart part = replayed.get(position);
-        if (replay == null || part == null) {
-            return false;
-        }
-        try {
-            replay.read(List.of(part), (read, bytes, offset) -> System.arraycopy(bytes, offset, into, at, Blocks.SIZE));
-            return true;
-        } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
-            // The replay has left this block in an older layer, which is damaged too.
-            return false;
-        }
     }
 
     /** Returns how many bytes each group needs in addition, so that the layer gets its old length. */

@@ -18,7 +18,7 @@ import java.util.Optional;
  * @param madeAtMillis     when it was made, in milliseconds since 1970
  * @param layers           those that {@code files} refer to; a later snapshot keeps their order
  * @param directories      all of them, parents first
- * @param files            by path
+ * @param files            by path, including the {@link PatchFiles}
  */
 public record Manifest(
         TimelineId timeline,
@@ -53,7 +53,29 @@ public record Manifest(
             if (file.table().isPresent() && file.table().get().layers().end() > layers.size()) {
                 throw new IllegalArgumentException("run table refers to a layer that is missing: path=" + file.path());
             }
+            if (PatchFiles.isOne(file)) {
+                requireDataFile(file, files);
+            }
         }
+    }
+
+    private static void requireDataFile(SnapshotFile patches, List<SnapshotFile> files) {
+        if (find(files, PatchFiles.dataPath(patches.path()))
+                .filter(data -> data.size() == patches.size())
+                .isEmpty()) {
+            throw new IllegalArgumentException("patches belong to no file of their size: path=" + patches.path());
+        }
+    }
+
+    /** The files that a data directory has. */
+    public List<SnapshotFile> dataFiles() {
+        return hasPatches()
+                ? files.stream().filter(file -> !PatchFiles.isOne(file)).toList()
+                : files;
+    }
+
+    public boolean hasPatches() {
+        return !files.isEmpty() && PatchFiles.isOne(files.getLast());
     }
 
     /** What of the files is in layers, uncompressed: bytes. */
@@ -80,6 +102,10 @@ public record Manifest(
 
     /** The file of that path, if there is one. */
     public Optional<SnapshotFile> file(String path) {
+        return find(files, path);
+    }
+
+    private static Optional<SnapshotFile> find(List<SnapshotFile> files, String path) {
         int low = 0;
         int high = files.size() - 1;
         while (low <= high) {
@@ -135,6 +161,9 @@ public record Manifest(
 
     /** The oldest version of the stored format that can express this manifest. */
     public int version() {
+        if (hasPatches()) {
+            return 3;
+        }
         return hasTables() || layers.stream().anyMatch(layer -> layer.owner().isPresent()) ? 2 : 1;
     }
 
@@ -164,9 +193,9 @@ public record Manifest(
         return used;
     }
 
-    /** Bytes of all files. */
+    /** Bytes of all data files. */
     public long size() {
-        return files.stream().mapToLong(SnapshotFile::size).sum();
+        return dataFiles().stream().mapToLong(SnapshotFile::size).sum();
     }
 
     /** The same files over a copy of the base image that has another key. */

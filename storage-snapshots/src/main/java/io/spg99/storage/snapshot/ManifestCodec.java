@@ -12,13 +12,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 
 /**
  * A manifest as bytes. Numbers are LEB128, positions in the WAL and identifiers 8 bytes little endian. The parts in
- * brackets exist only in version 2, which is written only if the manifest cannot be expressed in version 1.
+ * brackets exist from version 2 on. Version 3 only says that there are {@link PatchFiles}, which an older program would
+ * not apply. A manifest gets the oldest version that can express it.
  *
  * <pre>
- * magic u32 "SPGM", version u32, length of the body u32, CRC-32C of the compressed body u32,
+ * magic u32 "SPGM", version u32, length of the body u32, CRC-32C u32 of the compressed body
+ * (from version 3 on, of the three numbers before it and the compressed body),
  * then the body as a zstd frame:
  *
  * timeline text, system identifier, segment size, image text, generation, redo, end, made at
@@ -37,6 +40,7 @@ import java.util.stream.Stream;
 final class ManifestCodec {
 
     private static final int MAGIC = 0x4D475053;
+    private static final int CHECKSUM_AT = 12;
     private static final int HEADER = 16;
     private static final int LEVEL = 3;
 
@@ -77,13 +81,23 @@ final class ManifestCodec {
                     "manifest is too long to be read again: version=" + version + " bytes=" + body.length);
         }
         byte[] compressed = Zstd.compress(body, LEVEL);
-        return LayerFormat.buffer(HEADER + compressed.length)
+        byte[] stored = LayerFormat.buffer(HEADER + compressed.length)
                 .putInt(MAGIC)
                 .putInt(version)
                 .putInt(body.length)
-                .putInt(LayerFormat.crc(compressed, 0, compressed.length))
+                .putInt(0)
                 .put(compressed)
                 .array();
+        ByteBuffer.wrap(stored).order(ByteOrder.LITTLE_ENDIAN).putInt(CHECKSUM_AT, checksum(stored, version));
+        return stored;
+    }
+
+    /** The bodies of versions 2 and 3 look alike, so a wrong bit in the header must not turn one into the other. */
+    private static int checksum(byte[] stored, int version) {
+        CRC32C crc = new CRC32C();
+        crc.update(stored, 0, version < 3 ? 0 : CHECKSUM_AT);
+        crc.update(stored, HEADER, stored.length - HEADER);
+        return (int) crc.getValue();
     }
 
     private static void writeHead(BodyWriter out, Manifest manifest, List<TableObject> tableObjects, int version) {
@@ -163,15 +177,15 @@ final class ManifestCodec {
         int version = in.getInt();
         int length = in.getInt();
         int checksum = in.getInt();
-        if (magic != MAGIC || version < 1 || version > 2) {
+        if (magic != MAGIC || version < 1 || version > 3) {
             throw new CorruptSnapshotException(
-                    object, "not a manifest of version 1 or 2: magic=%x version=%d".formatted(magic, version));
+                    object, "not a manifest of version 1 to 3: magic=%x version=%d".formatted(magic, version));
         }
         int compressed = bytes.length - HEADER;
-        if (LayerFormat.crc(bytes, HEADER, compressed) != checksum) {
+        if (checksum(bytes, version) != checksum) {
             throw new CorruptSnapshotException(object, "its checksum is wrong");
         }
-        // The length is not under the checksum; the frame knows its own.
+        // Before version 3, the length is not under the checksum. The frame knows its own.
         if (Zstd.getFrameContentSize(bytes, HEADER, compressed) != length) {
             throw new CorruptSnapshotException(object, "its length is wrong");
         }

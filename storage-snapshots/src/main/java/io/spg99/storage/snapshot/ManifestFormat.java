@@ -1,6 +1,6 @@
 package io.spg99.storage.snapshot;
 
-/** Which version of the manifest the next snapshot may have. Older programs read only version 1. */
+/** Which version of the manifest the next snapshot may have. Patches that exist stay in any case, and need version 3. */
 public enum ManifestFormat {
 
     /** Version 1. A snapshot that follows one of version 2 converts it. */
@@ -10,5 +10,8 @@ public enum ManifestFormat {
     UNCHANGED,
 
     /** Version 2 if the manifest has so many runs that it pays, and otherwise version 1. */
-    VERSION_2_IF_LARGE
+    VERSION_2_IF_LARGE,
+
+    /** As the previous one, and version 3 if some changed blocks can be stored as patches. */
+    WITH_PATCHES
 }

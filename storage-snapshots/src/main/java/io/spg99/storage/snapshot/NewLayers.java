@@ -108,12 +108,18 @@ final class NewLayers implements Closeable {
         stored.add(layer);
     }
 
-    /** Stores the last layer, and returns all of them. */
-    List<Layer> finish() throws IOException {
+    /** Stores the layer that is being filled, so that the next block begins another. */
+    void endLayer() throws IOException {
         flush();
         if (writer != null) {
             upload(writer);
         }
+        placed = (long) stored.size() * layerBlocks;
+    }
+
+    /** Stores the last layer, and returns all of them. */
+    List<Layer> finish() throws IOException {
+        endLayer();
         return stored;
     }
 

@@ -55,7 +55,7 @@ final class NewManifest {
         return withTables
                 && runs.size() > limits.inlineRuns()
                 && runs.size() <= RunTable.MOST_RUNS
-                && SoftBasebackup.isReadThrough(path)
+                && SoftBasebackup.isReadThrough(PatchFiles.dataPath(path))
                 && runs.stream().noneMatch(run -> run.isIn(SnapshotFile.IMAGE));
     }
 

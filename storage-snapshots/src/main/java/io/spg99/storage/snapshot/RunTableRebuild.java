@@ -31,7 +31,7 @@ final class RunTableRebuild {
             return Optional.empty();
         }
         Map<UUID, Deque<Integer>> wanted = new HashMap<>();
-        again.read(replayed.get(), 0, file.blocks(), (first, count, bytes, offset) -> {
+        again.withoutPatches().read(replayed.get(), 0, file.blocks(), (first, count, bytes, offset) -> {
             for (int i = 0; i < count; i++) {
                 wanted.computeIfAbsent(digest(bytes, offset + i * Blocks.SIZE), unused -> new ArrayDeque<>())
                         .add(first + i);

@@ -26,6 +26,13 @@ record RunTables(SnapshotStore store, Manifest manifest) {
         return store.indexes().peek(store.tableOf(file)).flatMap(table -> view(file, table));
     }
 
+    /** It loads the file's run table, if that is not in memory. */
+    FileRuns of(SnapshotFile file) throws IOException {
+        return file.table().isEmpty()
+                ? new FileRuns(file.runs())
+                : load(List.of(file)).getFirst();
+    }
+
     /** Visits files in their order. It loads missing tables in batches, each with one call to object storage. */
     void forEach(List<SnapshotFile> files, Visitor visitor) throws IOException {
         int next = 0;

@@ -28,8 +28,9 @@ final class ScatteredRead {
     /** Groups this close to each other are one range: the bytes between them cost less than another request. */
     private static final int NEAR = 8;
 
-    /** {@code count} blocks from number {@code inGroup} on, which belong at byte {@code offset} of the result. */
-    private record Part(int inGroup, int count, int offset) {}
+    /** {@code count} blocks from number {@code inGroup} on, which belong at byte {@code offset} of {@code into}. */
+    @SuppressWarnings("ArrayRecordComponent") // parts are never compared
+    private record Part(int inGroup, int count, byte[] into, int offset) {}
 
     /** Wanted groups of one layer that one range covers. */
     private record Stretch(int layer, LayerIndex index, SortedMap<Integer, List<Part>> groups, ObjectRange range) {}
@@ -54,12 +55,20 @@ final class ScatteredRead {
      * @param offset of its first byte in the result
      */
     void want(SnapshotFile.Run run, int offset) {
+        want(run, result, offset);
+    }
+
+    /** Does the same for blocks that belong in another array. */
+    void want(SnapshotFile.Run run, byte[] into, int offset) {
         int done = 0;
         while (done < run.count()) {
             int position = run.position() + done;
             int inGroup = position % LayerFormat.GROUP;
             int count = Math.min(LayerFormat.GROUP - inGroup, run.count() - done);
-            want(run.layer(), position / LayerFormat.GROUP, new Part(inGroup, count, offset + done * Blocks.SIZE));
+            want(
+                    run.layer(),
+                    position / LayerFormat.GROUP,
+                    new Part(inGroup, count, into, offset + done * Blocks.SIZE));
             done += count;
         }
     }
@@ -140,7 +149,7 @@ final class ScatteredRead {
                                 stretch,
                                 stored.get(i),
                                 group.getKey(),
-                                result,
+                                parts.getFirst().into(),
                                 parts.getFirst().offset());
                         continue;
                     }
@@ -175,7 +184,7 @@ final class ScatteredRead {
         index.decompress(context, group, objects.reread(range), range.offset(), into, at);
     }
 
-    private void copy(byte[] group, Part part) {
-        System.arraycopy(group, part.inGroup * Blocks.SIZE, result, part.offset, part.count * Blocks.SIZE);
+    private static void copy(byte[] group, Part part) {
+        System.arraycopy(group, part.inGroup * Blocks.SIZE, part.into, part.offset, part.count * Blocks.SIZE);
     }
 }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the next snapshot of a data directory. It counts what the changes leave of each old layer, lets
  * {@link Compaction} choose blocks to copy, and writes changed and copied blocks to new layers in the order of the
- * files. It neither loads nor writes the run table of a file that it leaves as it is. For one thread and one snapshot;
+ * files. Patches get layers of their own, because they are replaced much sooner. It neither loads nor writes the run table of a file that it leaves as it is. For one thread and one snapshot;
  * blocks.
  */
 public final class SnapshotBuilder {
@@ -94,7 +94,7 @@ public final class SnapshotBuilder {
      *                  {@link SoftBasebackup#lay}
      * @param untouched the directory's content at that time
      * @param through   its agent, if it is read through; no server runs there any more
-     * @param scratch   name for a temporary file of at most one layer, removed again
+     * @param scratch   name for a temporary file of at most one layer, removed again. Patches get another beside it
      */
     public static Manifest build(
             SnapshotStore store,
@@ -118,15 +118,25 @@ public final class SnapshotBuilder {
         } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
             // Commits would soon wait if damage in blocks that nobody changes stopped all snapshots.
             LOG.error(
-                    "trying the snapshot without compaction: timeline={} reason={}", store.timeline(), e.getMessage());
+                    "trying the snapshot without compaction and new patches: timeline={} reason={}",
+                    store.timeline(),
+                    e.getMessage());
             return build(false);
         }
     }
 
     private Manifest build(boolean compacts) throws IOException {
-        NewManifest manifest = new NewManifest(store, before.manifest(), usesTables(), limits, names);
+        Path queue = scratch.resolveSibling(scratch.getFileName() + ".patches");
+        try (NewPatches patches = new NewPatches(before, changes.root(), queue)) {
+            boolean makesPatches = compacts && target.format() == ManifestFormat.WITH_PATCHES;
+            return build(patches.split(changes.files(), makesPatches), patches, compacts);
+        }
+    }
+
+    private Manifest build(List<FileChange> files, NewPatches patches, boolean compacts) throws IOException {
+        NewManifest manifest = new NewManifest(store, before.manifest(), usesTables(files), limits, names);
         int[] used = before.manifest().blocksInUse();
-        long changed = subtractReplaced(used, manifest);
+        long changed = subtractReplaced(files, used, manifest);
         Compaction compaction = new Compaction(before.manifest().layers(), used, limits);
         if (compacts) {
             compaction.plan(changed);
@@ -134,9 +144,10 @@ public final class SnapshotBuilder {
         if (compacts && target.format() == ManifestFormat.VERSION_1) {
             compaction.copyForeignLayers();
         }
-        Set<String> moved = compacts ? tablesToMove() : Set.of();
-        List<FileChange> rewritten = new ArrayList<>();
-        for (FileChange file : changes.files()) {
+        Set<String> moved = compacts ? tablesToMove(files) : Set.of();
+        List<FileChange> data = new ArrayList<>();
+        List<FileChange> patchFiles = new ArrayList<>();
+        for (FileChange file : files) {
             SnapshotFile known = file.known();
             if (file.isNone()
                     && manifest.canKeep(known)
@@ -144,28 +155,41 @@ public final class SnapshotBuilder {
                     && !moved.contains(known.path())) {
                 manifest.keep(known);
             } else {
-                rewritten.add(file);
+                (PatchFiles.isOne(known) ? patchFiles : data).add(file);
             }
         }
         int threads = target.compacts() ? 1 : THREADS_IN_A_HURRY;
         try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch, threads)) {
-            before.tables().forEach(known(rewritten), (i, old) -> {
-                FileChange file = rewritten.get(i);
+            before.tables().forEach(known(data), (i, old) -> {
+                FileChange file = data.get(i);
                 manifest.release(file.known(), old);
                 manifest.add(
                         file.known().path(),
                         file.size(),
                         new FileRewrite(old, compaction, layers).apply(file, changes.root()));
             });
+            layers.endLayer();
+            before.tables().forEach(known(patchFiles), (i, old) -> {
+                FileChange file = patchFiles.get(i);
+                manifest.release(file.known(), old);
+                List<Run> runs = new FileRewrite(old, compaction, layers).apply(file, patches);
+                if (runs.stream().anyMatch(run -> run.layer() >= 0)) {
+                    manifest.add(file.known().path(), file.size(), runs);
+                }
+            });
             return manifest.finish(target, changes.directories(), layers.finish());
         }
     }
 
-    private boolean usesTables() {
+    private boolean usesTables(List<FileChange> files) {
+        if (!files.isEmpty() && PatchFiles.isOne(files.getLast().known())) {
+            return true;
+        }
         return switch (target.format()) {
             case VERSION_1 -> false;
             case UNCHANGED -> before.manifest().hasTables();
-            case VERSION_2_IF_LARGE -> before.manifest().hasTables() || runsOfFragmentedFiles() > limits.version2Runs();
+            case VERSION_2_IF_LARGE, WITH_PATCHES ->
+                before.manifest().hasTables() || runsOfFragmentedFiles() > limits.version2Runs();
         };
     }
 
@@ -185,11 +209,10 @@ public final class SnapshotBuilder {
      *
      * @return the size of the change: the blocks that it writes or frees, whichever are more
      */
-    private long subtractReplaced(int[] used, NewManifest manifest) throws IOException {
+    private long subtractReplaced(List<FileChange> files, int[] used, NewManifest manifest) throws IOException {
         long usedBefore = Arrays.stream(used).asLongStream().sum();
-        subtractDropped(used, manifest);
-        List<FileChange> changed =
-                changes.files().stream().filter(file -> !file.isNone()).toList();
+        subtractDropped(files, used, manifest);
+        List<FileChange> changed = files.stream().filter(file -> !file.isNone()).toList();
         before.tables().forEach(known(changed), (i, runs) -> {
             FileChange file = changed.get(i);
             int blocks = file.known().blocks();
@@ -206,9 +229,9 @@ public final class SnapshotBuilder {
     }
 
     /** Dropping a relation is the remedy for its damaged run table, so that damage must not stop the snapshot. */
-    private void subtractDropped(int[] used, NewManifest manifest) throws IOException {
+    private void subtractDropped(List<FileChange> files, int[] used, NewManifest manifest) throws IOException {
         Set<String> continued = new HashSet<>();
-        changes.files().stream()
+        files.stream()
                 .filter(file -> file.known().size() > 0)
                 .forEach(file -> continued.add(file.known().path()));
         List<SnapshotFile> dropped = before.manifest().files().stream()
@@ -233,11 +256,11 @@ public final class SnapshotBuilder {
     }
 
     /** The unchanged files whose run tables are in objects that are less than half in use, within a budget. */
-    private Set<String> tablesToMove() {
+    private Set<String> tablesToMove(List<FileChange> files) {
         Map<TableObject, Long> used = new HashMap<>();
         List<SnapshotFile> unchanged = new ArrayList<>();
         long budget = limits.leastTableBudget();
-        for (FileChange file : changes.files()) {
+        for (FileChange file : files) {
             Optional<StoredTable> table = file.known().table();
             if (table.isPresent() && file.isNone()) {
                 used.merge(table.get().object(), (long) table.get().length(), Long::sum);

@@ -14,6 +14,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Reads blocks of one snapshot. However fragmented they are, a read asks object storage once for the run tables that
@@ -35,14 +36,25 @@ public final class SnapshotReader {
     private final Path image;
     private final OpenLayers layers;
     private final RunTables tables;
+    private final boolean appliesPatches;
 
     /** @param image files of the base image that the manifest names, unpacked */
     public SnapshotReader(SnapshotStore store, Manifest manifest, Path image) {
+        this(store, manifest, image, manifest.hasPatches());
+    }
+
+    private SnapshotReader(SnapshotStore store, Manifest manifest, Path image, boolean appliesPatches) {
         this.store = store;
         this.manifest = manifest;
         this.image = image;
         this.layers = new OpenLayers(store, manifest.layers());
         this.tables = new RunTables(store, manifest);
+        this.appliesPatches = appliesPatches;
+    }
+
+    /** Returns a reader that gives the base of each block that has a patch. */
+    SnapshotReader withoutPatches() {
+        return appliesPatches ? new SnapshotReader(store, manifest, image, false) : this;
     }
 
     public Manifest manifest() {
@@ -59,9 +71,7 @@ public final class SnapshotReader {
 
     /** Where the blocks of a file are. It loads the file's run table, if it has one. */
     public List<SnapshotFile.Run> runs(SnapshotFile file) throws IOException {
-        List<SnapshotFile.Run> all = new ArrayList<>();
-        tables.forEach(List.of(file), (i, runs) -> all.addAll(runs.all()));
-        return all;
+        return new ArrayList<>(tables.of(file).all());
     }
 
     /** Of another snapshot of the same timeline. */
@@ -90,6 +100,10 @@ public final class SnapshotReader {
         read(
                 List.of(new FilePart(file, first, count)),
                 (part, bytes, offset) -> sink.accept(part.first(), part.count(), bytes, offset));
+    }
+
+    byte[] block(SnapshotFile file, int number) throws IOException {
+        return fetch(List.of(new FilePart(file, number, 1)), KEPT_OF_A_RANGE);
     }
 
     /** Receives parts of files in order. A long part arrives in several pieces. */
@@ -146,16 +160,19 @@ public final class SnapshotReader {
         byte[] result = new byte
                 [Math.multiplyExact(parts.stream().mapToInt(FilePart::count).sum(), Blocks.SIZE)];
         ScatteredRead scattered = scatteredRead(result);
-        int offset = 0;
+        List<PatchRead.Patches> patches = new ArrayList<>();
         for (Located blocks : locate(parts)) {
-            if (blocks.run().layer() >= 0) {
-                scattered.want(blocks.run(), offset);
+            if (blocks.arePatches() && blocks.run().layer() >= 0) {
+                patches.add(new PatchRead.Patches(blocks.file(), blocks.run(), blocks.offset()));
+            } else if (blocks.run().layer() >= 0) {
+                scattered.want(blocks.run(), blocks.offset());
             } else if (blocks.run().isIn(SnapshotFile.IMAGE)) {
-                readImage(blocks.file(), blocks.run(), result, offset);
+                readImage(blocks.file(), blocks.run(), result, blocks.offset());
             }
-            offset += blocks.run().count() * Blocks.SIZE;
         }
+        PatchRead patching = new PatchRead(patches, scattered);
         scattered.read(keepUpTo);
+        patching.applyTo(result);
         return result;
     }
 
@@ -163,14 +180,32 @@ public final class SnapshotReader {
         return new ScatteredRead(store.objects(), layers, result);
     }
 
-    private record Located(SnapshotFile file, SnapshotFile.Run run) {}
+    /** @param offset of the run's first block in the result of a read */
+    private record Located(SnapshotFile file, SnapshotFile.Run run, int offset, boolean arePatches) {}
 
-    /** The runs of these parts, in their order. */
+    /** The runs of these parts in their order, and then those of their patch files. */
     private List<Located> locate(List<FilePart> parts) throws IOException {
+        List<FilePart> all = new ArrayList<>(parts);
+        List<Integer> offsets = new ArrayList<>();
+        List<Integer> patchOffsets = new ArrayList<>();
+        int offset = 0;
+        for (FilePart part : parts) {
+            offsets.add(offset);
+            Optional<SnapshotFile> patches = appliesPatches ? PatchFiles.of(manifest, part.file()) : Optional.empty();
+            if (patches.isPresent()) {
+                all.add(new FilePart(patches.get(), part.first(), part.count()));
+                patchOffsets.add(offset);
+            }
+            offset += part.count() * Blocks.SIZE;
+        }
+        offsets.addAll(patchOffsets);
         List<Located> located = new ArrayList<>();
-        tables.forEach(parts.stream().map(FilePart::file).toList(), (i, runs) -> {
-            FilePart part = parts.get(i);
-            runs.of(part.first(), part.count()).forEach(run -> located.add(new Located(part.file(), run)));
+        tables.forEach(all.stream().map(FilePart::file).toList(), (i, runs) -> {
+            FilePart part = all.get(i);
+            for (SnapshotFile.Run run : runs.of(part.first(), part.count())) {
+                int at = offsets.get(i) + (run.first() - part.first()) * Blocks.SIZE;
+                located.add(new Located(part.file(), run, at, i >= parts.size()));
+            }
         });
         return located;
     }
@@ -178,7 +213,7 @@ public final class SnapshotReader {
     /** Reads the blocks of these parts that are in layers, and discards them. It does not need the base image. */
     void touch(List<FilePart> parts) throws IOException {
         List<FilePart> stored = locate(parts).stream()
-                .filter(blocks -> blocks.run().layer() >= 0)
+                .filter(blocks -> blocks.run().layer() >= 0 && !blocks.arePatches())
                 .map(blocks -> new FilePart(
                         blocks.file(), blocks.run().first(), blocks.run().count()))
                 .toList();
@@ -208,7 +243,7 @@ public final class SnapshotReader {
             tables.forEach(
                     files,
                     (i, runs) -> wanted.get(i).getValue().stream().forEach(block -> {
-                        SnapshotFile.Run run = runs.all().get(runs.indexOf(block));
+                        SnapshotFile.Run run = runs.at(block);
                         long place = ((long) run.layer() << 32) | (run.position() + block - run.first());
                         placed.add(
                                 new Placed(place, new BlockRange(wanted.get(i).getKey(), block, 1)));

@@ -49,7 +49,7 @@ public record SoftBasebackup(
         SoftBasebackup made = new SoftBasebackup(
                 new TreeMap<>(), new HashSet<>(), new ArrayList<>(), new ArrayList<>(), snapshot.image());
         List<SnapshotFile> whole = new ArrayList<>();
-        for (SnapshotFile file : manifest.files()) {
+        for (SnapshotFile file : manifest.dataFiles()) {
             DataDirectory.Stamp stamp = image.files().get(file.path());
             if (file.isInImage(stamp)) {
                 continue;
@@ -115,7 +115,7 @@ public record SoftBasebackup(
 
     /** The files that {@link #lay} writes in full, and that have blocks in layers. */
     private static List<FilePart> storedStartFiles(Manifest manifest) {
-        return manifest.files().stream()
+        return manifest.dataFiles().stream()
                 .filter(file -> file.storedBlocks() > 0 && !isReadThrough(file.path()))
                 .map(file -> new FilePart(file, 0, file.blocks()))
                 .toList();

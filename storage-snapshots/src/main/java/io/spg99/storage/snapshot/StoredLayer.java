@@ -105,7 +105,7 @@ public final class StoredLayer {
                             && next * LayerFormat.GROUP
                                     < use.run().position() + use.run().count();
                 })
-                .map(use -> use.file().path())
+                .map(use -> PatchFiles.dataPath(use.file().path()))
                 .distinct()
                 .toList();
     }

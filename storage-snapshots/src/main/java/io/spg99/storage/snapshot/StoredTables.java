@@ -73,7 +73,7 @@ public final class StoredTables {
         byte[] content = read(ObjectBytes.of(store.objects()), which);
         List<String> damaged = files.stream()
                 .filter(file -> !hasTable(content, file))
-                .map(SnapshotFile::path)
+                .map(file -> PatchFiles.dataPath(file.path()))
                 .toList();
         return ObjectFormats.absence(store.objects(), which, bytes)
                 .or(() -> damaged.isEmpty()

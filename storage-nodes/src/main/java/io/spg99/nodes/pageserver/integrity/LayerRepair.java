@@ -1,15 +1,18 @@
 package io.spg99.nodes.pageserver.integrity;
 
 import io.spg99.storage.snapshot.LayerRebuild;
+import io.spg99.storage.snapshot.LostBases;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.StoredLayer;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +31,18 @@ import java.util.Set;
 record LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> users) {
 
     String run() throws IOException {
+        try {
+            return rebuild();
+        } finally {
+            Files.deleteIfExists(basesFile());
+        }
+    }
+
+    private Path basesFile() {
+        return tools.directory().resolve("bases");
+    }
+
+    private String rebuild() throws IOException {
         LayerRebuild rebuild = new LayerRebuild(layer, tools.cache(), allUsers());
         String source = "rebuilt from its intact parts and the cache";
         Optional<String> obstacle = Optional.empty();
@@ -62,15 +77,30 @@ record LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> u
                     "only the timeline that wrote them can be replayed: repair the parent of this branch, if it has one");
         }
         try {
+            Manifest original = owner.get().read(tools.bucket());
+            findBases(rebuild.lostBases(original, basesFile()), owner.get());
             SnapshotReader again = tools.replays()
                     .of(owner.get().timeline(), owner.get().manifest())
                     .reader();
-            rebuild.useReplay(owner.get().read(tools.bucket()), again);
+            rebuild.useReplay(original, again);
             return Optional.empty();
         } catch (InterruptedIOException e) {
             throw e;
         } catch (IOException e) {
             return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The snapshot that stored a base may have been deleted, so this tries each checkpoint back to the last kept one. */
+    private void findBases(LostBases bases, LayerCheck.User owner) throws IOException {
+        Lsn end = SnapshotStore.endOf(owner.manifest());
+        while (!bases.areFound()) {
+            Optional<SnapshotReader> earlier = tools.replays().before(owner.timeline(), owner.manifest(), end);
+            if (earlier.isEmpty()) {
+                return;
+            }
+            bases.searchIn(earlier.get());
+            end = earlier.get().manifest().end();
         }
     }
 

@@ -37,9 +37,19 @@ public record RepairServers(
         Supplier<ManifestFormat> format) {
 
     /** Returns a redo worker that reads and writes these objects. */
-    SnapshotMaker redoOver(ObjectStore objects) throws IOException {
+    SnapshotMaker redoOver(ObjectStore objects, boolean patches) throws IOException {
         return RedoWorker.open(
-                binaries, user, images, objects, identity, library, directory, settings, Clock.systemUTC(), format);
+                        binaries,
+                        user,
+                        images,
+                        objects,
+                        identity,
+                        library,
+                        directory,
+                        settings,
+                        Clock.systemUTC(),
+                        format)
+                .withPatches(() -> patches);
     }
 
     /** See {@link RelationNames#of}. */

@@ -1,0 +1,131 @@
+package io.spg99.storage.snapshot;
+
+import io.spg99.storage.patch.PatchEncoder;
+import io.spg99.storage.patch.PatchQueue;
+import io.spg99.storage.readthrough.RelationFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Chooses the written blocks that one snapshot stores as patches, and keeps the {@link PatchFiles} in step with their
+ * relations' files. A patch always refers to the last whole version of its block, so a read needs at most one. It grows
+ * with each change, until the block is stored whole again. For one thread; methods block.
+ */
+final class NewPatches implements Closeable {
+
+    /** System catalogs get no patches, so that a start needs no run table. */
+    private static final int FIRST_USER_RELATION = 16384;
+
+    /** A patch may take half of what a block takes in its base's layer, within these numbers of bytes. */
+    private static final int LEAST_LIMIT = 128;
+
+    private static final int MOST_LIMIT = 1024;
+
+    private final SnapshotReader before;
+    private final Path root;
+    private final PatchQueue queue;
+    private final PatchEncoder encoder = new PatchEncoder();
+
+    /** By the path of a patch file: the blocks whose patches are in the queue. */
+    private final Map<String, BitSet> queued = new HashMap<>();
+
+    /** @param root the data directory */
+    NewPatches(SnapshotReader before, Path root, Path scratch) {
+        this.before = before;
+        this.root = root;
+        this.queue = new PatchQueue(scratch);
+    }
+
+    /**
+     * Returns the same changes without the blocks that become patches, and after them the changes of all patch files.
+     *
+     * @param makesPatches false to store all written blocks whole, which removes their old patches
+     */
+    List<FileChange> split(List<FileChange> files, boolean makesPatches) throws IOException {
+        List<FileChange> data = new ArrayList<>();
+        List<FileChange> patches = new ArrayList<>();
+        for (FileChange file : files) {
+            BitSet patched = makesPatches && mayHavePatches(file) ? encode(file) : new BitSet(0);
+            Optional<SnapshotFile> old = PatchFiles.of(before.manifest(), file.known());
+            if (old.isEmpty() && patched.isEmpty()) {
+                data.add(file);
+                continue;
+            }
+            BitSet whole = file.written().get(0, file.blocks());
+            whole.andNot(patched);
+            data.add(new FileChange(file.known(), file.size(), whole));
+            String path = PatchFiles.pathFor(file.known().path());
+            patches.add(old.map(known -> FileChange.of(known, file.size(), file.written()))
+                    .orElseGet(() -> FileChange.whole(path, file.size())));
+            queued.put(path, patched);
+        }
+        data.addAll(patches);
+        return data;
+    }
+
+    private static boolean mayHavePatches(FileChange file) {
+        return !file.written().isEmpty()
+                && file.size() % Blocks.SIZE == 0
+                && file.known().size() % Blocks.SIZE == 0
+                && RelationFile.parse(file.known().path())
+                        .filter(relation -> relation.fork() == RelationFile.Fork.MAIN
+                                && Integer.compareUnsigned(relation.relation(), FIRST_USER_RELATION) >= 0)
+                        .isPresent();
+    }
+
+    /** Queues a patch for each written block that has a short one, and returns these blocks. */
+    private BitSet encode(FileChange file) throws IOException {
+        FileRuns runs = before.tables().of(file.known());
+        List<FilePart> bases = file.written().get(0, file.known().blocks()).stream()
+                .filter(number -> runs.at(number).layer() >= 0)
+                .mapToObj(number -> new FilePart(file.known(), number, 1))
+                .toList();
+        BitSet patched = new BitSet();
+        byte[] base = new byte[Blocks.SIZE];
+        byte[] block = new byte[Blocks.SIZE];
+        try (FileChannel channel = FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
+            before.withoutPatches().read(bases, (part, bytes, offset) -> {
+                System.arraycopy(bytes, offset, base, 0, Blocks.SIZE);
+                DirectoryChanges.read(channel, part.first(), 1, file.size(), block);
+                Optional<byte[]> patch = encoder.encode(base, block, limit(runs.at(part.first())));
+                if (patch.isPresent()) {
+                    queue.add(patch.get());
+                    patched.set(part.first());
+                }
+            });
+        }
+        return patched;
+    }
+
+    private int limit(SnapshotFile.Run base) {
+        Layer layer = before.manifest().layers().get(base.layer());
+        return Math.clamp(layer.bytes() / layer.blocks() / 2, LEAST_LIMIT, MOST_LIMIT);
+    }
+
+    /**
+     * Puts the new patch of a block into {@code into}, and returns false if it has none. Ask for every written block of
+     * the patch files, in the order of {@link #split}.
+     */
+    boolean take(SnapshotFile patchFile, int block, byte[] into) throws IOException {
+        BitSet blocks = queued.get(patchFile.path());
+        if (blocks == null || !blocks.get(block)) {
+            return false;
+        }
+        queue.take(into);
+        return true;
+    }
+
+    @Override
+    public void close() throws IOException {
+        queue.close();
+    }
+}

@@ -47,8 +47,8 @@ final class PageserverRole {
 
     private static final String PORT = "spg99.pageserver.port";
 
-    /** The directory of a seal can take gigabytes, so only a few may wait for their deletion. */
-    private static final int SEALS_IN_TRASH = 2;
+    /** The directory of a seal or a snapshot can take gigabytes, so only a few may wait for their deletion. */
+    private static final int DIRECTORIES_IN_TRASH = 2;
 
     private PageserverRole() {}
 
@@ -65,7 +65,7 @@ final class PageserverRole {
         // A local directory needs no second copy on the same disk.
         Optional<PageCache> cache =
                 ObjectStorage.isLocal(config) ? Optional.empty() : Optional.of(startPageService(node, storage));
-        Trash trash = new Trash(node.settings().postgres().resolve("seal-trash"), SEALS_IN_TRASH);
+        Trash trash = new Trash(node.settings().postgres().resolve("seal-trash"), DIRECTORIES_IN_TRASH);
         node.resources().add(trash);
         trash.resume();
         ImageFiles images = new ImageFiles(storage.images(), Optional.of(trash));

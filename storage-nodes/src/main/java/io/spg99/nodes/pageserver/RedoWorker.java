@@ -238,9 +238,9 @@ public final class RedoWorker implements SnapshotMaker {
             Optional<Map<RelationFile, BitSet>> blocks = job.mayWait() || walBytes > LITTLE_WAL
                     ? Optional.of(changedBlocks(job, before, fetched, end))
                     : Optional.empty();
-            boolean patches = blocks.isPresent()
-                    && SnapshotCost.suitsPatches(walBytes, blocks.get().values())
-                    && mayPatch.getAsBoolean();
+            boolean scattered = blocks.isPresent()
+                    && SnapshotCost.isScattered(walBytes, blocks.get().values());
+            boolean patches = scattered && mayPatch.getAsBoolean();
             Optional<SnapshotCost> estimate = blocks.filter(changed -> job.mayWait())
                     .map(changed -> SnapshotCost.estimate(walBytes, changed.values(), before.layers()));
             if (!patches && estimate.isPresent() && settings.spacing().shortfall(estimate.get()) > 0) {
@@ -251,6 +251,9 @@ public final class RedoWorker implements SnapshotMaker {
             try (Replay replay = new Replay(replayer, reader, image)) {
                 replay.layFiles(job.base());
                 blocks.ifPresent(replay::readAhead);
+                if (scattered) {
+                    replay.discardLater();
+                }
                 made = redo(job, store, reader, replay, commits, fetched, patches);
             }
             return new Advanced(

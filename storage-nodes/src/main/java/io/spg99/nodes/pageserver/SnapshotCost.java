@@ -36,8 +36,8 @@ public record SnapshotCost(long wal, long uploaded, long extent) {
         return new SnapshotCost(wal, blocks * bytesPerBlock, extent * RelationFile.BLOCK);
     }
 
-    /** Returns whether WAL changes so many existing blocks, and so little in each, that patches are worth their reads. */
-    static boolean suitsPatches(long wal, Collection<BitSet> changed) {
+    /** Returns whether WAL changes so many existing blocks, and so little in each, that patches pay off. */
+    static boolean isScattered(long wal, Collection<BitSet> changed) {
         long blocks = changed.stream().mapToLong(BitSet::cardinality).sum();
         return blocks >= FEWEST_PATCHES && wal <= blocks * MOST_WAL_FOR_A_PATCH;
     }

@@ -104,6 +104,7 @@ final class UploadWork {
     /** Lists the objects every second while the load runs, because tails of the WAL are soon replaced. */
     private Uploads watch(FutureTask<?> load) throws Exception {
         ObjectStore objects = LocalObjectStore.forReading(dev.data().resolve("objects"));
+        SnapshotStore store = new SnapshotStore(objects, StorageBench.timeline(dev));
         String prefix = "timelines/" + database.timeline() + "/";
         Lsn from = walEnd();
         Set<String> old = Set.copyOf(objects.list(prefix));
@@ -118,16 +119,13 @@ final class UploadWork {
         load.get();
         long wal = walEnd().minus(from);
         // The snapshot of the wake can appear during the load, and has none of its WAL.
-        if (new SnapshotStore(objects, StorageBench.timeline(dev))
-                .newest()
-                .filter(last -> last.end().isAfter(from))
-                .isEmpty()) {
+        if (store.newest().filter(last -> last.end().isAfter(from)).isEmpty()) {
             System.out.println(
                     name + ": the load made no snapshot, so that of a stop counts; raise --seconds or --rate");
             database.rest();
             noteNewObjects(objects, prefix, old, added);
         }
-        return report(added, from, wal, (long) lags.getAverage());
+        return report(store, added, from, wal, (long) lags.getAverage());
     }
 
     private static void noteNewObjects(ObjectStore objects, String prefix, Set<String> old, Map<String, Long> added)
@@ -140,9 +138,9 @@ final class UploadWork {
     }
 
     /** The WAL after the last snapshot is not paid for yet, so the ratio counts snapshots against the WAL in them. */
-    private Uploads report(Map<String, Long> added, Lsn from, long wal, long meanLag) throws IOException {
-        SnapshotStore store = new SnapshotStore(
-                LocalObjectStore.forReading(dev.data().resolve("objects")), StorageBench.timeline(dev));
+    private Uploads report(SnapshotStore store, Map<String, Long> added, Lsn from, long wal, long meanLag)
+            throws IOException {
+
         List<String> snapshots = added.keySet().stream()
                 .filter(key -> key.startsWith(SNAPSHOTS))
                 .map(key -> key.substring(SNAPSHOTS.length()))

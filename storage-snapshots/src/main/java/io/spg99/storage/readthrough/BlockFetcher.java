@@ -408,9 +408,7 @@ final class BlockFetcher {
         int others = requestsInFlight++;
         long began = System.nanoTime();
         BLOCKS_OF_PROCESS.addAndGet(count);
-        Piece.read(fill.pieces, map, source)
-                .copy()
-                .orTimeout(settings.attemptLimit().toMillis(), TimeUnit.MILLISECONDS)
+        Piece.read(fill.pieces, map, source, settings.attemptLimit())
                 .thenApply(content -> {
                     long nanos = System.nanoTime() - began;
                     store(fill, content);
@@ -436,11 +434,7 @@ final class BlockFetcher {
 
     /** Runs on the thread on which the source completes its result. */
     private void store(Fill fill, ByteBuffer content) {
-        int expected = fill.count * RelationFile.BLOCK;
-        if (content.remaining() != expected) {
-            throw new IllegalStateException(
-                    "source gave other blocks: expectedBytes=" + expected + " actual=" + content.remaining());
-        }
+
         try {
             files.write(fill.pieces, content);
         } catch (IOException e) {

@@ -6,7 +6,6 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Fetches single blocks for a process without storing them. In a full cache, a stored block costs a write and a punched
@@ -54,10 +53,8 @@ final class PassingReads {
             return Optional.empty();
         }
         long began = System.nanoTime();
-        return Optional.of(Piece.read(List.of(block), map, source)
-                .copy()
-                .orTimeout(attemptLimit.toMillis(), TimeUnit.MILLISECONDS)
-                .thenApply(content -> counted(content, began)));
+        return Optional.of(
+                Piece.read(List.of(block), map, source, attemptLimit).thenApply(content -> counted(content, began)));
     }
 
     private boolean isRepeated(Piece block) {
@@ -76,9 +73,7 @@ final class PassingReads {
 
     /** The block counts as fetched and evicted, because a larger cache would have kept it. */
     private ByteBuffer counted(ByteBuffer content, long beganNanos) {
-        if (content.remaining() != RelationFile.BLOCK) {
-            throw new IllegalStateException("the source has not sent one block: bytes=" + content.remaining());
-        }
+
         statistics.countMiss();
         statistics.countWait(System.nanoTime() - beganNanos, true);
         statistics.countFetched(1);

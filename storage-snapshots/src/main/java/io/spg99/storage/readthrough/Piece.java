@@ -1,9 +1,11 @@
 package io.spg99.storage.readthrough;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Consecutive blocks of one file.
@@ -35,6 +37,22 @@ record Piece(int file, int first, int count) {
             }
         }
         return requests;
+    }
+
+    /** Makes one attempt, which fails after {@code limit}, or if the source gives another number of blocks. */
+    static CompletableFuture<ByteBuffer> read(
+            List<Piece> request, PresenceMap map, BlockSource source, Duration limit) {
+        int expected = blocks(request) * RelationFile.BLOCK;
+        return read(request, map, source)
+                .copy()
+                .orTimeout(limit.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApply(content -> {
+                    if (content.remaining() != expected) {
+                        throw new IllegalStateException("source gave other blocks: expectedBytes=" + expected
+                                + " actual=" + content.remaining());
+                    }
+                    return content;
+                });
     }
 
     /** Sends one request to the source. Every failure is reported through the result. */

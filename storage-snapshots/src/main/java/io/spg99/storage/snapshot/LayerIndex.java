@@ -88,18 +88,11 @@ final class LayerIndex implements IndexCache.Entry {
     }
 
     /**
-     * Verifies one group, and writes its blocks to the beginning of {@code into}.
+     * Verifies one group, and writes its blocks to {@code into}, from byte {@code at} on.
      *
      * @param stored bytes of the layer that include the group
      * @param start  the offset of {@code stored} in the layer
      */
-    void decompress(int group, byte[] stored, long start, byte[] into) throws CorruptSnapshotException {
-        try (ZstdDecompressCtx context = new ZstdDecompressCtx()) {
-            decompress(context, group, stored, start, into, 0);
-        }
-    }
-
-    /** Does the same with a context that the caller reuses, and writes from byte {@code at} of {@code into} on. */
     void decompress(ZstdDecompressCtx context, int group, byte[] stored, long start, byte[] into, int at)
             throws CorruptSnapshotException {
         int offset = (int) (offsets[group] - start);

@@ -50,7 +50,9 @@ public class LayerTest {
         LayerIndex index = open(layer, 10);
         byte[] group = new byte[8 * Blocks.SIZE];
         for (int i = 0; i < 10; i++) {
-            index.decompress(i / 8, layer, 0, group);
+            try (Decompressor decompressor = Decompressor.take()) {
+                index.decompress(decompressor.context, i / 8, layer, 0, group, 0);
+            }
             int from = i % 8 * Blocks.SIZE;
             assertArrayEquals(block(i), Arrays.copyOfRange(group, from, from + Blocks.SIZE));
         }

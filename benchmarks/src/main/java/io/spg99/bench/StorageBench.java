@@ -22,8 +22,8 @@ import picocli.CommandLine.Option;
 
 /**
  * How much object storage holds of a database after many random updates, beside what the same blocks take when they are
- * compressed once, as layers are. The row {@code uploads} is {@link UploadWork}, beside a platform that makes a snapshot
- * after a fixed amount of WAL.
+ * compressed once, as layers are. The row {@code uploads} is {@link UploadWork}, beside a platform that stores whole
+ * blocks after a fixed amount of WAL.
  */
 @Command(
         name = "storage",
@@ -77,10 +77,12 @@ final class StorageBench extends Benchmark {
             measureSize(directory);
         }
         if (measured.contains(Row.UPLOADS)) {
-            UploadWork.Result fixed = uploads("fixed", directory, Map.of("SPG99_MAX_WAL_FOR_SNAPSHOT", "0"));
+            UploadWork.Result fixed = uploads(
+                    "fixed", directory, Map.of("SPG99_MAX_WAL_FOR_SNAPSHOT", "0", "SPG99_MAX_MANIFEST_VERSION", "2"));
             UploadWork.Result byCost = uploads("by-cost", directory, Map.of());
             System.out.printf(
-                    "%d MB, %d updates a second: %.1f bytes uploaded for each byte of WAL, and %.1f with a fixed gap."
+                    "%d MB, %d updates a second: %.1f bytes uploaded for each byte of WAL, and %.1f with a fixed gap"
+                            + " and whole blocks."
                             + " A branch takes %.2f times as long, and a crash %.2f times%n",
                     megabytes,
                     rate,

@@ -9,6 +9,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.Metrics;
 import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -81,6 +82,48 @@ class ObjectStorageAwayIT {
     private static long bytes(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.mapToLong(file -> file.toFile().length()).sum();
+        }
+    }
+
+    private static double secondsSlowed(DevProcess dev) {
+        return new Metrics(dev.api().text("/metrics")).sum("spg99_snapshot_lag_wait_seconds_total");
+    }
+
+    @Test
+    void givenALoadThatIsSlowed_whenNoSnapshotCanBeMadeAnyMore_thenItIsNoLongerSlowed() throws Exception {
+        Path directory = DevProcess.temporaryDirectory();
+        Path data = directory.resolve("data");
+        try (DevProcess dev = DevProcess.start(data, "-Dspg99.compute.slow-writes-at-lag=1MiB")) {
+            Load load = new Load(dev, new AtomicInteger(), new AtomicBoolean());
+            try (Connection connection = load.connect();
+                    Statement statement = connection.createStatement()) {
+                statement.execute("CREATE TABLE load (id int, filler text)");
+            }
+            CompletableFuture<Void> loading = load.start(WriterAgent.ofDemo(dev));
+            Awaitility.await("the load is slowed, and the record says so")
+                    .atMost(Limits.HANG)
+                    .until(() -> secondsSlowed(dev) > 0
+                            && describe(dev).path("writes_slowed").isTextual());
+
+            Files.move(data.resolve("objects"), data.resolve("objects.away"));
+            Files.createFile(data.resolve("objects"));
+
+            Awaitility.await("ten transactions in a row do not wait")
+                    .atMost(Limits.HANG)
+                    .until(() -> {
+                        double slowed = secondsSlowed(dev);
+                        int batches = load.batches().get();
+                        Awaitility.await("ten transactions")
+                                .atMost(Limits.HANG)
+                                .until(() -> load.batches().get() > batches + 10);
+                        return secondsSlowed(dev) == slowed;
+                    });
+            load.over().set(true);
+            loading.get(Limits.HANG_SECONDS, TimeUnit.SECONDS);
+            assertEquals((long) load.batches().get() * BATCH, load.rows());
+            dev.kill();
+        } finally {
+            FileTree.delete(directory);
         }
     }
 

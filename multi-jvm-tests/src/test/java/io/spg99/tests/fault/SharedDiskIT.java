@@ -2,6 +2,7 @@ package io.spg99.tests.fault;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
@@ -11,6 +12,7 @@ import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -57,6 +59,7 @@ class SharedDiskIT {
     void givenTwoLargeDatabasesAndALoad_whenTheyShareASmallDisk_thenNoWriteFailsAndEachKeepsItsShare()
             throws Exception {
         SmallDisk.assumePossible();
+        assumeTrue(Program.find("pg_amcheck").isPresent(), "needs pg_amcheck: run .ci/install");
         Path home = DevProcess.temporaryDirectory();
         Path data = home.resolve("data");
         Process process = DevProcess.launch(
@@ -100,9 +103,8 @@ class SharedDiskIT {
 
                     assertTrue(resident(reader) >= SHARE * 3 / 4, "it keeps its share: " + resident(reader));
                 }
-                for (Connection database : List.of(first, second, loader)) {
-                    assertEquals("0", value(database, "SELECT count(*) FROM verify_heapam('item')"));
-                    value(database, "SELECT bt_index_check('item_pkey')");
+                for (String database : List.of("app", "twin", "loaded")) {
+                    assertPassesAmcheck(dev, database);
                 }
             }
             assertNoFullDiskIn(data.resolve("logs"));
@@ -110,6 +112,22 @@ class SharedDiskIT {
             process.destroyForcibly().waitFor();
             FileTree.delete(home);
         }
+    }
+
+    private static void assertPassesAmcheck(DevProcess dev, String database) throws IOException, InterruptedException {
+        ProcessBuilder command = new ProcessBuilder(
+                        Program.find("pg_amcheck").orElseThrow().toString(),
+                        "--host=" + dev.get("gateway_host"),
+                        "--port=" + dev.get("gateway_port"),
+                        "--username=" + dev.user(),
+                        "--table=item",
+                        "--heapallindexed",
+                        database)
+                .redirectErrorStream(true);
+        command.environment().put("PGPASSWORD", dev.password());
+        Process check = command.start();
+        assertEquals("", new String(check.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+        assertEquals(0, check.waitFor());
     }
 
     private static void createDatabases(DevProcess dev) throws SQLException {

@@ -94,6 +94,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Up to where snapshots were made or tried in vain for want of a checkpoint; zero before the first. */
     private Lsn triedUpTo = Lsn.ZERO;
 
+    /** Stands in for {@link #triedUpTo} while that is zero, as after a restart of the Pageserver during a load. */
+    private Lsn firstTold = Lsn.ZERO;
+
     /** The bytes of WAL after {@link #triedUpTo} that make a snapshot due. */
     private long gap;
 
@@ -191,6 +194,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (forgetting.isPresent()) {
             return this;
         }
+        if (latest.isEmpty()) {
+            firstTold = advance.end();
+        }
         if (askers.size() == MOST_ASKERS) {
             askers.clear();
         }
@@ -230,7 +236,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent()) {
             return;
         }
-        boolean enough = next.end().minus(triedUpTo) >= gap && !triedUpTo.equals(Lsn.ZERO);
+        boolean enough = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= gap;
         Instant now = clock.instant();
         boolean soon = required || enough;
         schedule(

@@ -209,6 +209,18 @@ class PageserverTest {
     }
 
     @Test
+    void givenAWriterThatRanBeforeThePageserver_whenItWritesEnough_thenASnapshotIsMade() throws Exception {
+        advance(0x9001000, false);
+        advance(0x9301000, false);
+        maker.none();
+
+        advance(0x9401000, false);
+
+        assertEquals(new Lsn(0x9401000), maker.next().end());
+        expectSnapshot(0x9401000);
+    }
+
+    @Test
     void givenALongSnapshot_whenTheWriterIsFarAhead_thenItHearsTheNewestSnapshotAgain() throws Exception {
         advance(0x1001000, true);
         maker.next();

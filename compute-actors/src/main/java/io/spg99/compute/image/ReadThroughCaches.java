@@ -277,6 +277,7 @@ public final class ReadThroughCaches implements AutoCloseable {
         Cache cache = new Cache(agent, start.store(), hot, reads, snapshot, generation, cacheLimit);
         caches.put(pgdata, cache);
         laid.tell(agent);
+        agent.firstSourceEndsAt(snapshot.manifest().end(), laid.sizes());
         reads.execute(() -> inherit(cache, start.prewarmList()));
     }
 

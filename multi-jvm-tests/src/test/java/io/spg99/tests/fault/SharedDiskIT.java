@@ -114,6 +114,42 @@ class SharedDiskIT {
         }
     }
 
+    @Test
+    void givenRowsWithoutHintBits_whenOnlyQueriesRun_thenTheCacheReturnsToItsHardLimit() throws Exception {
+        Path home = DevProcess.temporaryDirectory();
+        try (DevProcess dev =
+                DevProcess.start(home.resolve("data"), "-Dspg99.compute.profiles.L1.cache-limit=" + SHARE)) {
+            assertEquals(
+                    200,
+                    dev.api()
+                            .call("PATCH", "/v2/tenants/demo/dbs/app", "{\"autoscale\": false}")
+                            .status());
+            try (Connection connection = dev.connect()) {
+                value(
+                        connection,
+                        "CREATE TABLE item WITH (fillfactor = 10, autovacuum_enabled = off) AS SELECT * FROM "
+                                + ROW_SOURCE.formatted(1, ROWS / 2));
+            }
+            dev.api().stop("demo", "app");
+            dev.api().awaitSnapshot("demo", "app", Limits.HANG);
+            try (Connection connection = dev.connect()) {
+                String expected = value(connection, CHECKSUM.formatted(ROW_SOURCE.formatted(1, ROWS / 2)));
+
+                assertEquals(expected, value(connection, CHECKSUM.formatted("item")));
+
+                // One query reads both, because the view shows zeros at first.
+                String evicted =
+                        "SELECT evictions > %d AND resident_bytes < %d FROM spg99.cache".formatted(ROWS / 4, 4 * SHARE);
+                awaitThat(
+                        "blocks with hint bits are evicted",
+                        () -> value(connection, evicted).equals("t"));
+                assertEquals(expected, value(connection, CHECKSUM.formatted("item")));
+            }
+        } finally {
+            FileTree.delete(home);
+        }
+    }
+
     private static void assertPassesAmcheck(DevProcess dev, String database) throws IOException, InterruptedException {
         ProcessBuilder command = new ProcessBuilder(
                         Program.find("pg_amcheck").orElseThrow().toString(),

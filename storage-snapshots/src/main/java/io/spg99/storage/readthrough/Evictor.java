@@ -90,13 +90,16 @@ final class Evictor {
 
     private final AtomicLong fetchedSinceEviction = new AtomicLong();
 
+    /** What the last {@link #markCleanBeyondShare} has left. Only the background thread uses it. */
+    private volatile long dirtyAfterMarking;
+
     /** Held during an eviction and during a switch of the source. It guards the fields below. */
     private final Object lock = new Object();
 
     /** The index of the file at which the next eviction begins. */
     private int hand;
 
-    /** The sizes of the source's files in blocks, once it has been switched. */
+    /** The sizes of the source's files in blocks, once its end is known. */
     private ToIntFunction<RelationFile> sourceSizes = file -> 0;
 
     /** The program that punches holes. It is started when it is first needed, and again after it has failed. */
@@ -188,6 +191,14 @@ final class Evictor {
         return true;
     }
 
+    /** See {@link ReadThrough#firstSourceEndsAt}. */
+    void describeFirstSource(Lsn end, ToIntFunction<RelationFile> sizes) {
+        synchronized (lock) {
+            sourceSizes = sizes;
+            source.firstEndsAt(end);
+        }
+    }
+
     /** Keeps blocks that a scan is about to read out of the evictions that the limit causes. */
     void spare(Piece piece) {
         readAhead.add(piece);
@@ -232,7 +243,8 @@ final class Evictor {
             boolean switched = sourceIsNew.getAndSet(false);
             giveBackIfAsked();
             more = fetchedSinceEviction.get() <= stepBlocks || evictToLimit();
-            if (switched) {
+            // Reads make blocks dirty too, by setting hint bits, and no snapshot follows them.
+            if (switched || statistics.estimatedFigures().dirtyBlocks() > dirtyAfterMarking + shareBlocks) {
                 markCleanBeyondShare();
             }
         } catch (IOException e) {
@@ -273,6 +285,7 @@ final class Evictor {
             sweep(Pass.MARK_CLEAN, dirty - shareBlocks + stepBlocks, file -> new BitSet());
             statistics.recount();
         }
+        dirtyAfterMarking = statistics.estimatedFigures().dirtyBlocks();
     }
 
     /** See {@link ReadThrough#evict}. */

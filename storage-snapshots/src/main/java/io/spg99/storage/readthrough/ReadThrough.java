@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -253,6 +254,17 @@ public final class ReadThrough implements AutoCloseable {
      */
     public boolean moveTo(BlockSource newer, Lsn end, ToIntFunction<RelationFile> sizes) {
         return evictor.switchSource(newer, end, sizes);
+    }
+
+    /**
+     * Lets eviction compare dirty blocks with the first source too. It has those in which only hint bits were set, as by
+     * a query of rows that no VACUUM has seen. Call it before {@link #moveTo}.
+     *
+     * @param listed as for {@link #create}. A snapshot can also have files of unlogged relations, which change without
+     *     a new LSN and so must not be compared
+     */
+    public void firstSourceEndsAt(Lsn end, Map<RelationFile, Integer> listed) {
+        evictor.describeFirstSource(end, file -> listed.getOrDefault(file, 0));
     }
 
     /** Returns all blocks of a listed file, or empty if it has none. */

@@ -24,7 +24,11 @@ final class SwitchableSource implements BlockSource {
         end = newerEnd;
     }
 
-    /** Returns where the source ends, or null for the first source, which has no block that was changed locally. */
+    void firstEndsAt(Lsn firstEnd) {
+        end = firstEnd;
+    }
+
+    /** Returns where the source ends, or null if nobody has said so. */
     @Nullable
     Lsn end() {
         return end;

@@ -613,6 +613,22 @@ class ReadThroughTest {
         }
     }
 
+    @Test
+    void givenBlocksThatOnlyGotHints_whenTheFirstSourceHasTheirVersion_thenTheyGoWithoutANewerOne() throws Exception {
+        agent.firstSourceEndsAt(new Lsn(Long.MAX_VALUE), Map.of(TABLE, sizes(TABLE)));
+        try (FileCalls process = process()) {
+            String fd = process.call("open base/5/16384");
+            process.call("write " + fd + " " + (10 * BLOCK + 100) + " 1 99");
+            process.call("write " + fd + " " + 11 * BLOCK + " " + BLOCK + " 99");
+            assertEquals(2, agent.figures().dirtyBlocks());
+
+            assertEquals(1, agent.evict(1000));
+
+            assertEquals(content(10, 1), process.call("read " + fd + " " + 10 * BLOCK + " " + BLOCK));
+            assertEquals(bytes(1, 99), process.call("read " + fd + " " + 11 * BLOCK + " " + BLOCK));
+        }
+    }
+
     private static final RelationFile NEW = new RelationFile(5, 20000, RelationFile.Fork.MAIN, 0);
 
     /** What is written here, too: every byte of the blocks that the map did not list. */

@@ -77,7 +77,7 @@ final class PageserverRole {
         Clock clock = Clock.systemUTC();
         WalUploader uploader = new WalUploader(
                 objects, identity, formats::allowsDeletion, node.resources().meters());
-        PatchGate gate = new PatchGate(node.system());
+        PatchConsent consent = new PatchConsent(node.system());
         RedoWorker worker = RedoWorker.open(
                         storage.binaries(),
                         storage.user(),
@@ -90,7 +90,7 @@ final class PageserverRole {
                         clock,
                         formats,
                         uploader)
-                .withPatches(() -> formats.allowsPatches() && gate.getAsBoolean());
+                .withPatches(() -> formats.allowsPatches() && consent.getAsBoolean());
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
         Sealer sealer = Sealer.open(

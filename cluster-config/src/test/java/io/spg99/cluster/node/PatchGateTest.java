@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class PatchGateTest {
 
     private final ActorTestKit kit = ActorTestKit.create();
-    private final PatchGate gate = new PatchGate(kit.system());
+    private final PatchConsent gate = new PatchConsent(kit.system());
 
     @AfterEach
     void stop() {

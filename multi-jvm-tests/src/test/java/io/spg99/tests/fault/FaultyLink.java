@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -173,14 +172,18 @@ final class FaultyLink implements AutoCloseable {
 
         volatile long delayNanos;
         volatile boolean loses;
-        private final AtomicInteger sent = new AtomicInteger();
+
         private final ReentrantLock lock = new ReentrantLock();
         private final Condition released = lock.newCondition();
         private boolean held;
 
-        /** How much later the next part arrives than it would without faults. */
-        long nextDelayNanos() {
-            boolean lost = loses && sent.incrementAndGet() % LOSS_PERIOD != 0;
+        /**
+         * How much later a part arrives than it would without faults.
+         *
+         * @param number counts in the part's own connection, so that other connections do not take its losses
+         */
+        long delayNanosOf(long number) {
+            boolean lost = loses && number % LOSS_PERIOD != 0;
             return delayNanos + (lost ? RETRANSMISSION.toNanos() : 0);
         }
 
@@ -248,9 +251,10 @@ final class FaultyLink implements AutoCloseable {
         }
 
         private void write(BlockingQueue<Chunk> under, SocketChannel to, Lane lane) {
+            long sent = 0;
             try {
                 for (Chunk chunk = under.take(); chunk.bytes().hasRemaining(); chunk = under.take()) {
-                    long due = chunk.readAt() + lane.nextDelayNanos();
+                    long due = chunk.readAt() + lane.delayNanosOf(sent++);
                     for (long left = due - System.nanoTime(); left > 0; left = due - System.nanoTime()) {
                         LockSupport.parkNanos(left);
                     }

@@ -91,8 +91,9 @@ public final class Browser implements AutoCloseable {
 
     public static Browser start() throws IOException {
         Path profile = Files.createTempDirectory("spg99-browser");
+        // With port 0, the driver takes one that is free for IPv6, and exits if that is in use for IPv4.
         Process driver = new ProcessBuilder(
-                        Program.find("chromedriver").orElseThrow().toString(), "--port=0")
+                        Program.find("chromedriver").orElseThrow().toString(), "--port=" + ReservedPorts.next())
                 .redirectErrorStream(true)
                 .start();
         String port = ProcessOutput.of(driver).awaitValue("started successfully on port ", '.', LIMIT);

@@ -38,6 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -249,7 +250,10 @@ class ReadThroughTest {
             source.release();
             assertEquals(Integer.toString(2 * BLOCK), writer.end());
             String seen = reader.end();
-            assertTrue(List.of(content(0, 1), bytes(1, 200)).contains(seen), seen);
+            // The kernel lets a read overlap with a write, so any number of bytes may be new. None may be zero.
+            assertTrue(
+                    IntStream.rangeClosed(0, BLOCK).anyMatch(fresh -> seen.equals(BLOCK + " " + (BLOCK + 199 * fresh))),
+                    seen);
             assertEquals(bytes(2, 200), reader.call("read " + fd + " 0 " + 2 * BLOCK));
             assertEquals(List.of(new BlockRange(TABLE, 0, 1)), source.requests, "the second block was never fetched");
         }

@@ -7,15 +7,21 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
+import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 
-/** Follows docs/operations/docker.md with a real Docker. All clients are outside the container. */
+/**
+ * Follows docs/operations/docker.md with a real Docker. All clients are outside the container. It runs alone, because
+ * the kernel gives a whole machine of a {@link Lab} only as much CPU time as one busy backend of another test.
+ */
 @Slow
+@Isolated
 class DockerIT {
 
     /** It needs escaping in a URI and in a password file. */
@@ -24,6 +30,11 @@ class DockerIT {
     private static final String LOGIN =
             "export POSTGRES_PASSWORD='%1$s' PGPASSWORD='%1$s' PGHOST=127.0.0.1 PGUSER=postgres PGDATABASE=app PGSSLMODE=disable\n"
                     .formatted(PASSWORD);
+
+    /** It gives up before the test does, so that a failure shows the container's log. */
+    private static final String UP =
+            "docker compose up --wait --wait-timeout %d || { docker compose logs --timestamps; false; }"
+                    .formatted(Limits.HANG_SECONDS - 10);
 
     private static Lab lab;
     private static Machine laptop;
@@ -70,8 +81,7 @@ class DockerIT {
                 # The published port is still closed.
                 pg_isready --port 5432 || psql -c "INSERT INTO step (name) VALUES ('closed')"
                 END
-                docker compose up --wait || { docker compose logs; false; }
-                """);
+                """ + UP);
         String steps = "psql -Atc \"SELECT string_agg(name, ' ' ORDER BY n) FROM step\"";
         assertEquals("gzip closed", run(steps));
         assertEquals(
@@ -89,7 +99,7 @@ class DockerIT {
         assertDjangoRunsItsTests();
         assertOrphansAreReaped();
 
-        run("psql -c \"INSERT INTO step (name) VALUES ('kept')\"; docker compose down; docker compose up --wait");
+        run("psql -c \"INSERT INTO step (name) VALUES ('kept')\"; docker compose down; " + UP);
         assertEquals("gzip closed kept", run(steps));
         run("docker compose down --volumes");
     }

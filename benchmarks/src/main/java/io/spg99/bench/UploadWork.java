@@ -140,7 +140,6 @@ final class UploadWork {
     /** The WAL after the last snapshot is not paid for yet, so the ratio counts snapshots against the WAL in them. */
     private Uploads report(SnapshotStore store, Map<String, Long> added, Lsn from, long wal, long meanLag)
             throws IOException {
-
         List<String> snapshots = added.keySet().stream()
                 .filter(key -> key.startsWith(SNAPSHOTS))
                 .map(key -> key.substring(SNAPSHOTS.length()))

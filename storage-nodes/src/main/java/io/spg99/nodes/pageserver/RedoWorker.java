@@ -23,6 +23,7 @@ import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.IndexCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestFormat;
+import io.spg99.storage.snapshot.RecoveryReadAhead;
 import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotRetention;
@@ -62,9 +63,6 @@ import org.slf4j.LoggerFactory;
 public final class RedoWorker implements SnapshotMaker {
 
     private static final Logger LOG = LoggerFactory.getLogger(RedoWorker.class);
-
-    /** Less WAL than this is replayed without a look at the blocks that it changes. */
-    private static final long LITTLE_WAL = 128 << 10;
 
     private final Replayer replayer;
     private final BaseFiles images;
@@ -235,7 +233,7 @@ public final class RedoWorker implements SnapshotMaker {
             }
             Lsn end = commits.walker().checkpointEnd();
             long walBytes = end.minus(before.end());
-            Optional<Map<RelationFile, BitSet>> blocks = job.mayWait() || walBytes > LITTLE_WAL
+            Optional<Map<RelationFile, BitSet>> blocks = job.mayWait() || walBytes > RecoveryReadAhead.LITTLE_WAL
                     ? Optional.of(changedBlocks(job, before, fetched, end))
                     : Optional.empty();
             boolean scattered = blocks.isPresent()

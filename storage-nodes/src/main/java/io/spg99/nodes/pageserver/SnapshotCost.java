@@ -28,18 +28,21 @@ public record SnapshotCost(long wal, long uploaded, long extent) {
     static SnapshotCost estimate(long wal, Collection<BitSet> changed, List<Layer> layers) {
         long storedBlocks = layers.stream().mapToLong(Layer::blocks).sum();
         long bytesPerBlock = layers.stream().mapToLong(Layer::bytes).sum() / Math.max(1, storedBlocks);
-        long blocks = changed.stream().mapToLong(BitSet::cardinality).sum();
         long extent = changed.stream()
                 .filter(file -> !file.isEmpty())
                 .mapToLong(file -> file.length() - file.nextSetBit(0))
                 .sum();
-        return new SnapshotCost(wal, blocks * bytesPerBlock, extent * RelationFile.BLOCK);
+        return new SnapshotCost(wal, count(changed) * bytesPerBlock, extent * RelationFile.BLOCK);
     }
 
     /** Returns whether WAL changes so many existing blocks, and so little in each, that patches pay off. */
     static boolean isScattered(long wal, Collection<BitSet> changed) {
-        long blocks = changed.stream().mapToLong(BitSet::cardinality).sum();
+        long blocks = count(changed);
         return blocks >= FEWEST_PATCHES && wal <= blocks * MOST_WAL_FOR_A_PATCH;
+    }
+
+    private static long count(Collection<BitSet> blocks) {
+        return blocks.stream().mapToLong(BitSet::cardinality).sum();
     }
 
     SnapshotCost withUploaded(long bytes) {

@@ -37,9 +37,6 @@ record StartObjects(ObjectStore objects, BaseFiles images) {
     /** The number of blocks that are read before the size is checked again. */
     private static final int STEP = 16;
 
-    /** PostgreSQL's FirstNormalObjectId. The system catalogs have lower numbers, until one is rewritten. */
-    private static final int FIRST_USER_RELATION = 16_384;
-
     /** Does nothing unless the snapshot's generation has shut down at its end, which its shutdown state proves. */
     void write(Manifest snapshot) throws IOException {
         TimelineId timeline = snapshot.timeline();
@@ -95,18 +92,14 @@ record StartObjects(ObjectStore objects, BaseFiles images) {
         Stream<BlockRange> catalogs = manifest.files().stream()
                 .filter(file -> file.storedBlocks() > 0)
                 .flatMap(file -> RelationFile.parse(file.path()).stream()
-                        .filter(relation -> isCatalog(relation) && relation.fork() != RelationFile.Fork.FREE_SPACE_MAP)
+                        .filter(relation -> relation.isCatalog() && relation.fork() != RelationFile.Fork.FREE_SPACE_MAP)
                         .map(relation -> new BlockRange(relation, 0, (int) (file.size() / RelationFile.BLOCK))));
-        return Stream.of(atStart.stream().filter(range -> isCatalog(range.file())), catalogs, atStart.stream())
+        return Stream.of(atStart.stream().filter(range -> range.file().isCatalog()), catalogs, atStart.stream())
                 .flatMap(ranges -> ranges)
                 .flatMap(range -> IntStream.range(0, Math.min(range.count(), MOST_BLOCKS))
                         .mapToObj(i -> new BlockRange(range.file(), range.first() + i, 1)))
                 .distinct()
                 .limit(MOST_BLOCKS)
                 .toList();
-    }
-
-    private static boolean isCatalog(RelationFile file) {
-        return Integer.compareUnsigned(file.relation(), FIRST_USER_RELATION) < 0;
     }
 }

@@ -1,25 +1,20 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.TestTimelines.OWNER;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
-import io.spg99.nodes.pageserver.integrity.Inspector;
-import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.storage.history.Inspection.Mode;
-import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.StoredLayer;
 import io.spg99.storage.wal.Lsn;
@@ -29,7 +24,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -43,8 +37,6 @@ import org.junit.jupiter.api.Test;
 /** Snapshots of a real writer's scattered updates, which are stored as patches. */
 @Slow
 class PatchedRedoTest {
-
-    private static final TimelineOwner OWNER = new TimelineOwner("id", "tenant", TestTimelines.DATABASE);
 
     private static final List<Manifest> SNAPSHOTS = new ArrayList<>();
 
@@ -150,36 +142,13 @@ class PatchedRedoTest {
     }
 
     private static IntegrityReport inspect(Mode mode) throws IOException {
-        RepairServers servers = new RepairServers(
-                timelines.binaries,
-                timelines.user,
-                timelines.baseFiles(),
-                timelines.pageserver,
-                ReadThroughLibrary.install(timelines.root.resolve("native")),
-                timelines.root.resolve("repair"),
-                PageserverSettings.defaults(),
-                () -> ManifestFormat.VERSION_2_IF_LARGE);
-        return new Inspector(
-                        timelines.objects,
-                        Optional.empty(),
-                        uploader,
-                        servers,
-                        timelines.root.resolve("scratch"),
-                        new Inspector.Pace(Long.MAX_VALUE, Duration.ZERO))
+        return timelines
+                .inspector(uploader, Optional.empty(), Long.MAX_VALUE)
                 .inspect(mode, OWNER, List.of(new StoredTimeline(timelines.images.key(), parent.base, end, end)));
     }
 
     private static void assertABranchHasAllRows() throws Exception {
-        Sealed sealed = timelines
-                .sealer(timelines.binaries, timelines.objects)
-                .seal(new SealRequest(
-                        TestTimelines.newId(),
-                        timelines.images.key(),
-                        parent.base,
-                        new SealRequest.Cut(end, Optional.of(end), Optional.empty()),
-                        Lsn.ZERO,
-                        SealRequest.Contents.BRANCH,
-                        OWNER));
+        Sealed sealed = timelines.branch(timelines.objects, parent.base, end);
         Timeline copy = timelines.timeline(sealed.base(), TestTimelines.DATABASE, TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {

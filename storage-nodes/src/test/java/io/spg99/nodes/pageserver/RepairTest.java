@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.nodes.pageserver.TestTimelines.OWNER;
 import static io.spg99.nodes.pageserver.Workload.ask;
 import static io.spg99.nodes.pageserver.Workload.run;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -11,29 +12,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.nodes.pageserver.TestTimelines.Timeline;
 import io.spg99.nodes.pageserver.cache.PageCache;
-import io.spg99.nodes.pageserver.integrity.Inspector;
-import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.nodes.pageserver.integrity.Verifier;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Inspection.Mode;
 import io.spg99.storage.history.SealRefusedException;
-import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
-import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.Damage.Effect;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
-import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.Basebackup;
 import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.quorum.QuorumReply;
-import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.Blocks;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pin;
 import io.spg99.storage.snapshot.Pins;
@@ -81,8 +75,6 @@ class RepairTest {
         DELETED
     }
 
-    private static final TimelineOwner OWNER = new TimelineOwner("id", "tenant", TestTimelines.DATABASE);
-
     private static TestTimelines timelines;
     private static Path bucket;
     private static WalUploader uploader;
@@ -124,7 +116,7 @@ class RepairTest {
         }
         second = stopAndPublish(worker);
         main = new StoredTimeline(timelines.images.key(), parent.base, second.end(), second.end());
-        Sealed sealed = seal(timelines.objects, second.end());
+        Sealed sealed = timelines.branch(timelines.objects, parent.base, second.end());
         branch = new StoredTimeline(
                 sealed.image(),
                 sealed.base(),
@@ -138,19 +130,6 @@ class RepairTest {
         QuorumReply.Prepared end = parent.prepare();
         uploader.archive(parent.base, end.history(), end.end(), end.sources());
         return worker.advance(parent.job(end)).newest().orElseThrow();
-    }
-
-    private static Sealed seal(ObjectStore objects, Lsn at) throws IOException {
-        return timelines
-                .sealer(timelines.binaries, objects)
-                .seal(new SealRequest(
-                        TestTimelines.newId(),
-                        timelines.images.key(),
-                        parent.base,
-                        new SealRequest.Cut(at, Optional.of(at), Optional.empty()),
-                        Lsn.ZERO,
-                        SealRequest.Contents.BRANCH,
-                        OWNER));
     }
 
     /** The timelines that a test has made are left alone, because an ended writer may still be storing its last objects. */
@@ -175,27 +154,8 @@ class RepairTest {
         timelines.close();
     }
 
-    private static Inspector inspector(Optional<PageCache> cache, long rate) throws IOException {
-        RepairServers servers = new RepairServers(
-                timelines.binaries,
-                timelines.user,
-                timelines.baseFiles(),
-                timelines.pageserver,
-                ReadThroughLibrary.install(timelines.root.resolve("native")),
-                timelines.root.resolve("repair"),
-                PageserverSettings.defaults(),
-                () -> ManifestFormat.VERSION_2_IF_LARGE);
-        return new Inspector(
-                timelines.objects,
-                cache,
-                uploader,
-                servers,
-                timelines.root.resolve("scratch"),
-                new Inspector.Pace(rate, Duration.ZERO));
-    }
-
     private static IntegrityReport inspect(Mode mode, StoredTimeline timeline) throws IOException {
-        return inspector(Optional.empty(), Long.MAX_VALUE).inspect(mode, OWNER, List.of(timeline));
+        return timelines.inspector(uploader, Optional.empty(), Long.MAX_VALUE).inspect(mode, OWNER, List.of(timeline));
     }
 
     private static void harm(String key, Harm harm) throws IOException {
@@ -270,7 +230,9 @@ class RepairTest {
 
     private static void assertBranchHasAllRows() throws Exception {
         Timeline copy = timelines.timeline(
-                seal(timelines.objects, second.end()).base(), TestTimelines.DATABASE, TimelineBase.CREATION);
+                timelines.branch(timelines.objects, parent.base, second.end()).base(),
+                TestTimelines.DATABASE,
+                TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {
             assertEquals(rows, Workload.fingerprint(connection));
@@ -297,7 +259,7 @@ class RepairTest {
         assertEquals(List.of(), inspect(Mode.VERIFY, branch).damage());
 
         long began = System.nanoTime();
-        inspector(Optional.empty(), report.bytes()).inspect(Mode.SCRUB, OWNER, List.of(main));
+        timelines.inspector(uploader, Optional.empty(), report.bytes()).inspect(Mode.SCRUB, OWNER, List.of(main));
         assertTrue(System.nanoTime() - began >= Duration.ofSeconds(1).toNanos());
     }
 
@@ -373,8 +335,9 @@ class RepairTest {
             cache.putIfAbsent(key, intact);
             harm(key, harm);
         }
-        IntegrityReport report =
-                inspector(Optional.of(cache), Long.MAX_VALUE).inspect(Mode.REPAIR, OWNER, List.of(main));
+        IntegrityReport report = timelines
+                .inspector(uploader, Optional.of(cache), Long.MAX_VALUE)
+                .inspect(Mode.REPAIR, OWNER, List.of(main));
         assertEquals(List.of(), report.damage());
         assertEquals(List.of(tables, layerOf(first)), objects(report.repaired()));
         assertEquals(contents, contents(newest(main)));
@@ -461,7 +424,8 @@ class RepairTest {
         assertEquals(key, damage.object());
         assertEquals(Effect.HISTORY, damage.effect());
         assertTrue(damage.problem().contains("to " + first.end()), damage::problem);
-        String refusal = assertThrows(SealRefusedException.class, () -> seal(timelines.objects, early))
+        String refusal = assertThrows(
+                        SealRefusedException.class, () -> timelines.branch(timelines.objects, parent.base, early))
                 .toString();
         assertTrue(refusal.contains("damaged") && refusal.contains("spg99 db verify"), refusal);
         if (harm == Harm.DELETED) {
@@ -497,7 +461,9 @@ class RepairTest {
         expireFirstSnapshot();
         harm(layerOf(first), Harm.FLIPPED);
         Timeline copy = timelines.timeline(
-                seal(timelines.objects, second.end()).base(), TestTimelines.DATABASE, TimelineBase.CREATION);
+                timelines.branch(timelines.objects, parent.base, second.end()).base(),
+                TestTimelines.DATABASE,
+                TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {
             assertEquals(

@@ -15,8 +15,15 @@ import io.spg99.compute.generation.Recovery;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
+import io.spg99.nodes.pageserver.TestTimelines.Timeline;
+import io.spg99.nodes.pageserver.cache.PageCache;
+import io.spg99.nodes.pageserver.integrity.Inspector;
+import io.spg99.nodes.pageserver.integrity.RepairServers;
 import io.spg99.nodes.safekeeper.TestSafekeepers;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
@@ -32,6 +39,7 @@ import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
@@ -48,6 +56,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +76,7 @@ import org.postgresql.Driver;
 final class TestTimelines implements AutoCloseable {
 
     static final String DATABASE = "app";
+    static final TimelineOwner OWNER = new TimelineOwner("id", "tenant", DATABASE);
     private static final String ROLE = "tnt_test";
 
     final Path root;
@@ -171,6 +181,27 @@ final class TestTimelines implements AutoCloseable {
                 root.resolve("seals"),
                 PageserverSettings.defaults(),
                 Clock.systemUTC());
+    }
+
+    Sealed branch(ObjectStore store, TimelineBase parent, Lsn at) throws IOException {
+        SealRequest.Cut cut = new SealRequest.Cut(at, Optional.of(at), Optional.empty());
+        return sealer(binaries, store)
+                .seal(new SealRequest(
+                        newId(), images.key(), parent, cut, Lsn.ZERO, SealRequest.Contents.BRANCH, OWNER));
+    }
+
+    Inspector inspector(WalUploader uploader, Optional<PageCache> cache, long rate) throws IOException {
+        RepairServers servers = new RepairServers(
+                binaries,
+                user,
+                baseFiles(),
+                pageserver,
+                ReadThroughLibrary.install(root.resolve("native")),
+                root.resolve("repair"),
+                PageserverSettings.defaults(),
+                () -> ManifestFormat.VERSION_2_IF_LARGE);
+        return new Inspector(
+                objects, cache, uploader, servers, root.resolve("scratch"), new Inspector.Pace(rate, Duration.ZERO));
     }
 
     Timeline timeline() throws IOException {

@@ -1,5 +1,6 @@
 package io.spg99.storage.patch;
 
+import io.spg99.storage.readthrough.RelationFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
@@ -18,8 +19,7 @@ import java.util.zip.CRC32C;
  */
 public final class BlockPatch {
 
-    static final int BLOCK = 8192;
-    static final int HEADER = Integer.BYTES;
+    static final int BLOCK = RelationFile.BLOCK;
     static final int STEP = 3 * Short.BYTES;
 
     private BlockPatch() {}

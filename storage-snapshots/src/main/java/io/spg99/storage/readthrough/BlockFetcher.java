@@ -434,7 +434,6 @@ final class BlockFetcher {
 
     /** Runs on the thread on which the source completes its result. */
     private void store(Fill fill, ByteBuffer content) {
-
         try {
             files.write(fill.pieces, content);
         } catch (IOException e) {

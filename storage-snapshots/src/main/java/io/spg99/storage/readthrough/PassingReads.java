@@ -73,7 +73,6 @@ final class PassingReads {
 
     /** The block counts as fetched and evicted, because a larger cache would have kept it. */
     private ByteBuffer counted(ByteBuffer content, long beganNanos) {
-
         statistics.countMiss();
         statistics.countWait(System.nanoTime() - beganNanos, true);
         statistics.countFetched(1);

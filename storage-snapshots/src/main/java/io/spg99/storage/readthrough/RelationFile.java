@@ -53,6 +53,9 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
     /** PostgreSQL's BLCKSZ, in bytes. */
     public static final int BLOCK = 8192;
 
+    /** PostgreSQL's FirstNormalObjectId. */
+    private static final int FIRST_USER_RELATION = 16_384;
+
     private static final int SEGMENT_LIMIT = 1 << 24;
     private static final Pattern PATH =
             Pattern.compile("(?:global|base/([0-9]{1,10}))/([0-9]{1,10})(_fsm|_vm|_init)?(?:\\.([0-9]{1,7}))?");
@@ -83,6 +86,11 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
     public String path() {
         String directory = database == 0 ? "global" : "base/" + Integer.toUnsignedString(database);
         return directory + "/" + Integer.toUnsignedString(relation) + fork.suffix + (segment == 0 ? "" : "." + segment);
+    }
+
+    /** Returns whether it belongs to a system catalog that was never rewritten. */
+    public boolean isCatalog() {
+        return Integer.compareUnsigned(relation, FIRST_USER_RELATION) < 0;
     }
 
     /** What an unlogged relation has, and no other. */

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +24,7 @@ public final class LostBases {
     private final Path scratch;
 
     /** By position in the layer. */
-    private final Map<Integer, Wanted> wanted = new HashMap<>();
+    private final Map<Integer, Wanted> wanted = new TreeMap<>();
 
     private final BitSet found = new BitSet();
 
@@ -60,17 +59,17 @@ public final class LostBases {
         List<SnapshotReader> versions =
                 earlier.manifest().hasPatches() ? List.of(earlier.withoutPatches(), earlier) : List.of(earlier);
         try (RandomAccessFile file = new RandomAccessFile(scratch.toFile(), "rw")) {
-            for (Map.Entry<Integer, Wanted> one : new TreeMap<>(wanted).entrySet()) {
+            for (Map.Entry<Integer, Wanted> one : wanted.entrySet()) {
                 int position = one.getKey();
                 Optional<byte[]> base = find(one.getValue(), versions);
                 if (base.isPresent()) {
                     file.seek((long) position * Blocks.SIZE);
                     file.write(base.get());
-                    wanted.remove(position);
                     found.set(position);
                 }
             }
         }
+        wanted.keySet().removeIf(found::get);
     }
 
     private Optional<byte[]> find(Wanted one, List<SnapshotReader> versions) throws IOException {

@@ -22,9 +22,6 @@ import java.util.Optional;
  */
 final class NewPatches implements Closeable {
 
-    /** System catalogs get no patches, so that a start needs no run table. */
-    private static final int FIRST_USER_RELATION = 16384;
-
     /** A patch may take half of what a block takes in its base's layer, within these numbers of bytes. */
     private static final int LEAST_LIMIT = 128;
 
@@ -72,13 +69,13 @@ final class NewPatches implements Closeable {
         return data;
     }
 
+    /** System catalogs get no patches, so that a start needs no run table. */
     private static boolean mayHavePatches(FileChange file) {
         return !file.written().isEmpty()
                 && file.size() % Blocks.SIZE == 0
                 && file.known().size() % Blocks.SIZE == 0
                 && RelationFile.parse(file.known().path())
-                        .filter(relation -> relation.fork() == RelationFile.Fork.MAIN
-                                && Integer.compareUnsigned(relation.relation(), FIRST_USER_RELATION) >= 0)
+                        .filter(relation -> relation.fork() == RelationFile.Fork.MAIN && !relation.isCatalog())
                         .isPresent();
     }
 

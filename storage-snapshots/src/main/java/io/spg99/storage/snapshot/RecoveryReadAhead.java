@@ -27,8 +27,8 @@ public final class RecoveryReadAhead {
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryReadAhead.class);
 
-    /** Less WAL than this is sooner replayed than looked at: bytes. */
-    private static final long LITTLE = 128 << 10;
+    /** Up to this many bytes of WAL, a search for the changed blocks takes longer than it saves. */
+    public static final long LITTLE_WAL = 128 << 10;
 
     private RecoveryReadAhead() {}
 
@@ -43,7 +43,7 @@ public final class RecoveryReadAhead {
      */
     public static void start(
             SnapshotReader snapshot, ReadThrough agent, PgWalDirectory wal, Lsn redo, long most, Executor blocking) {
-        if (wal.end().minus(redo) > LITTLE) {
+        if (wal.end().minus(redo) > LITTLE_WAL) {
             blocking.execute(() -> run(snapshot, agent, () -> WalBlocks.read(wal, redo), most));
         }
     }

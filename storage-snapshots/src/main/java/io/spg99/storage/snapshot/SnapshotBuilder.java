@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes the next snapshot of a data directory. It counts what the changes leave of each old layer, lets
  * {@link Compaction} choose blocks to copy, and writes changed and copied blocks to new layers in the order of the
- * files. Patches get layers of their own, because they are replaced much sooner. It neither loads nor writes the run table of a file that it leaves as it is. For one thread and one snapshot;
- * blocks.
+ * files. Patches get layers of their own, because they are replaced much sooner. It neither loads nor writes the run
+ * table of a file that it leaves as it is. For one thread and one snapshot; blocks.
  */
 public final class SnapshotBuilder {
 

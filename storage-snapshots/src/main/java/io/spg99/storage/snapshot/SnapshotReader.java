@@ -183,31 +183,37 @@ public final class SnapshotReader {
     /** @param offset of the run's first block in the result of a read */
     private record Located(SnapshotFile file, SnapshotFile.Run run, int offset, boolean arePatches) {}
 
+    /** @param offset of the part's first block in the result of a read */
+    private record Wanted(FilePart part, int offset, boolean arePatches) {}
+
     /** The runs of these parts in their order, and then those of their patch files. */
     private List<Located> locate(List<FilePart> parts) throws IOException {
-        List<FilePart> all = new ArrayList<>(parts);
-        List<Integer> offsets = new ArrayList<>();
-        List<Integer> patchOffsets = new ArrayList<>();
+        List<Wanted> wanted = new ArrayList<>(parts.size());
         int offset = 0;
         for (FilePart part : parts) {
-            offsets.add(offset);
-            Optional<SnapshotFile> patches = appliesPatches ? PatchFiles.of(manifest, part.file()) : Optional.empty();
-            if (patches.isPresent()) {
-                all.add(new FilePart(patches.get(), part.first(), part.count()));
-                patchOffsets.add(offset);
-            }
+            wanted.add(new Wanted(part, offset, false));
             offset += part.count() * Blocks.SIZE;
         }
-        offsets.addAll(patchOffsets);
+        if (appliesPatches) {
+            wanted.addAll(
+                    wanted.stream().flatMap(data -> patchesOf(data).stream()).toList());
+        }
         List<Located> located = new ArrayList<>();
-        tables.forEach(all.stream().map(FilePart::file).toList(), (i, runs) -> {
-            FilePart part = all.get(i);
+        tables.forEach(wanted.stream().map(one -> one.part().file()).toList(), (i, runs) -> {
+            Wanted one = wanted.get(i);
+            FilePart part = one.part();
             for (SnapshotFile.Run run : runs.of(part.first(), part.count())) {
-                int at = offsets.get(i) + (run.first() - part.first()) * Blocks.SIZE;
-                located.add(new Located(part.file(), run, at, i >= parts.size()));
+                int at = one.offset() + (run.first() - part.first()) * Blocks.SIZE;
+                located.add(new Located(part.file(), run, at, one.arePatches()));
             }
         });
         return located;
+    }
+
+    private Optional<Wanted> patchesOf(Wanted data) {
+        FilePart part = data.part();
+        return PatchFiles.of(manifest, part.file())
+                .map(file -> new Wanted(new FilePart(file, part.first(), part.count()), data.offset(), true));
     }
 
     /** Reads the blocks of these parts that are in layers, and discards them. It does not need the base image. */

@@ -107,7 +107,7 @@ class BlockPatchTest {
         for (int round = 0; round < 2000; round++) {
             byte[] base = block();
             byte[] patch = encoder.encode(base, changed(base, 1), BLOCK).orElseThrow();
-            patch[BlockPatch.HEADER + random.nextInt(BlockPatch.STEP)] = (byte) random.nextInt();
+            patch[Integer.BYTES + random.nextInt(BlockPatch.STEP)] = (byte) random.nextInt();
             try {
                 applied(patch, base);
             } catch (IllegalArgumentException e) {

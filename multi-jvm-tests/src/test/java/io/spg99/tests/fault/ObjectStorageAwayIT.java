@@ -115,7 +115,7 @@ class ObjectStorageAwayIT {
                         int batches = load.batches().get();
                         Awaitility.await("ten transactions")
                                 .atMost(Limits.HANG)
-                                .until(() -> load.batches().get() > batches + 10);
+                                .until(() -> load.batches().get() > batches + 10 || loading.isDone());
                         return secondsSlowed(dev) == slowed;
                     });
             load.over().set(true);

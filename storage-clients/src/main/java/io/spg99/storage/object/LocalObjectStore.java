@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,28 +42,47 @@ public final class LocalObjectStore implements ObjectStore {
 
     private final Path root;
     private final Path temporary;
+    private final boolean mayBeMissing;
 
     /** @throws IOException if the directory cannot be created or written */
     public LocalObjectStore(Path root) throws IOException {
-        this(root.toAbsolutePath().normalize(), TEMPORARY);
+        this(root, false);
         DurableFiles.createDirectories(temporary);
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
         removeAbandoned();
     }
 
-    private LocalObjectStore(Path root, String temporary) {
-        this.root = root;
-        this.temporary = root.resolve(temporary);
+    private LocalObjectStore(Path root, boolean mayBeMissing) {
+        this.root = root.toAbsolutePath().normalize();
+        this.temporary = this.root.resolve(TEMPORARY);
+        this.mayBeMissing = mayBeMissing;
     }
 
     /** Opens a directory without creating or cleaning anything in it. One that does not exist has no objects. */
     public static LocalObjectStore forReading(Path root) {
-        return new LocalObjectStore(root.toAbsolutePath().normalize(), TEMPORARY);
+        return new LocalObjectStore(root, true);
     }
 
     /** Whether the directory is still in its place and may be written. It writes nothing. */
     public boolean isUsable() {
         return Files.isDirectory(temporary) && Files.isWritable(temporary);
+    }
+
+    /** A directory that was moved or unmounted is an outage, and says nothing about the objects in it. */
+    private void requireInPlace() throws IOException {
+        if (!mayBeMissing && !Files.isDirectory(temporary)) {
+            throw new IOException("the directory of object storage is missing or not mounted");
+        }
+    }
+
+    /** Unlike {@link Files#isDirectory} and its like, this does not take an error for a missing file. */
+    private boolean is(Path file, Predicate<BasicFileAttributes> kind) throws IOException {
+        try {
+            return kind.test(Files.readAttributes(file, BasicFileAttributes.class));
+        } catch (NoSuchFileException e) {
+            requireInPlace();
+            return false;
+        }
     }
 
     private void removeAbandoned() throws IOException {
@@ -170,7 +190,8 @@ public final class LocalObjectStore implements ObjectStore {
         }
     }
 
-    private static FileNotFoundException missing(String key, NoSuchFileException cause) {
+    private FileNotFoundException missing(String key, NoSuchFileException cause) throws IOException {
+        requireInPlace();
         FileNotFoundException missing = new FileNotFoundException("no such object: key=" + key);
         missing.initCause(cause);
         return missing;
@@ -204,7 +225,7 @@ public final class LocalObjectStore implements ObjectStore {
 
     @Override
     public boolean exists(String key) throws IOException {
-        return Files.isRegularFile(path(key));
+        return is(path(key), BasicFileAttributes::isRegularFile);
     }
 
     @Override
@@ -223,7 +244,8 @@ public final class LocalObjectStore implements ObjectStore {
         // Only the directory that the prefix names is walked, not the whole store.
         int slash = prefix.lastIndexOf('/');
         Path directory = slash < 0 ? root : path(prefix.substring(0, slash));
-        if (!Files.isDirectory(directory)) {
+        requireInPlace();
+        if (!is(directory, BasicFileAttributes::isDirectory)) {
             return List.of();
         }
         List<ListedObject> objects = new ArrayList<>();
@@ -257,6 +279,7 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public List<String> listDirectories(String prefix) throws IOException {
         Path directory = prefix.isEmpty() ? root : path(prefix.substring(0, prefix.length() - 1));
+        requireInPlace();
         try (Stream<Path> entries = Files.list(directory)) {
             return entries.filter(entry -> Files.isDirectory(entry) && !entry.equals(temporary))
                     .map(entry -> String.valueOf(entry.getFileName()))
@@ -283,6 +306,7 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public void delete(String key) throws IOException {
         Path file = path(key);
+        requireInPlace();
         if (Files.deleteIfExists(file)) {
             syncUnlessRemoved(parent(file));
             removeIfEmpty(parent(file));
@@ -304,7 +328,7 @@ public final class LocalObjectStore implements ObjectStore {
             throw new IllegalArgumentException("not a prefix of whole names: prefix=" + prefix);
         }
         Path directory = path(prefix.substring(0, prefix.length() - 1));
-        if (Files.isDirectory(directory)) {
+        if (is(directory, BasicFileAttributes::isDirectory)) {
             deleteTree(directory);
             syncUnlessRemoved(parent(directory));
             removeIfEmpty(parent(directory));

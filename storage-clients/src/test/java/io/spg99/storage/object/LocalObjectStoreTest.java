@@ -28,6 +28,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalObjectStoreTest {
@@ -54,6 +55,54 @@ class LocalObjectStoreTest {
             store.replace("repaired/a", Files.write(directory.resolve("file"), content));
             assertArrayEquals(content, read("repaired/a"));
         }
+    }
+
+    @Test
+    void givenThatTheDirectoryIsAway_thenEachRequestFails_andNoObjectCountsAsMissing() throws IOException {
+        store.putIfAbsent("images/a", new byte[] {1});
+        Path root = directory.resolve("store");
+        Path away = Files.move(root, directory.resolve("away"));
+        assertOutage();
+        assertEquals(List.of(), LocalObjectStore.forReading(root).list(""));
+
+        Files.createFile(root);
+        assertOutage();
+        Files.delete(root);
+
+        // An unmounted disk leaves an empty directory.
+        Files.createDirectory(root);
+        assertOutage();
+        Files.delete(root);
+
+        Files.move(away, root);
+        assertEquals(List.of("images/a"), store.list(""));
+    }
+
+    private void assertOutage() {
+        for (Executable request : List.<Executable>of(
+                () -> store.exists("images/a"),
+                () -> read("images/a"),
+                () -> store.read("images/a", 0, 1),
+                () -> store.readAtMost(new ObjectRange("images/a", 0, 1)),
+                () -> store.list(""),
+                () -> store.describe("images/"),
+                () -> store.listDirectories(""),
+                () -> store.size("images/"),
+                () -> store.putIfAbsent("images/b", new byte[0]),
+                () -> store.delete("images/a"),
+                () -> store.deleteAll("images/"))) {
+            IOException failure = assertThrows(IOException.class, request);
+            assertFalse(failure instanceof FileNotFoundException, failure::toString);
+        }
+    }
+
+    @Test
+    void givenAPathThatCannotBeRead_thenItsObjectsDoNotCountAsMissing() throws IOException {
+        // A loop of links fails for root too, which a missing permission does not.
+        Files.createSymbolicLink(directory.resolve("store/images"), Path.of("images"));
+
+        assertThrows(IOException.class, () -> store.exists("images/a"));
+        assertThrows(IOException.class, () -> store.list("images/"));
     }
 
     @Test

@@ -85,12 +85,22 @@ final class StoreReports {
                 .orElse(Double.NaN);
     }
 
-    /** Returns lines for operators about Safekeepers that are copying databases or waiting. */
+    /** Returns lines for operators about Safekeepers that are waiting, or may lack databases. */
     List<String> news() {
         return fresh().stream()
-                .map(StoreReport::news)
+                .map(StoreReports::notice)
                 .filter(news -> !news.isEmpty())
                 .sorted()
                 .toList();
+    }
+
+    /**
+     * A restarted Safekeeper lacks the databases that were created without it, and learns that only from its first scan.
+     * That is no problem for health, but an operator must not replace another Safekeeper yet.
+     */
+    static String notice(StoreReport report) {
+        return report.news().isEmpty() && report.lacking() < 0
+                ? report.safekeeper() + " is checking whether it lacks databases"
+                : report.news();
     }
 }

@@ -41,7 +41,8 @@ class UpgradeIT {
                 InstalledTools.previousRelease(),
                 new FormatsFourToSix("on"),
                 new FormatSeven(),
-                new RolesBeforeSharing());
+                new RolesBeforeSharing(),
+                new ScatteredUpdates());
     }
 
     @Test

@@ -1,0 +1,66 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.tests.process.DevProcess;
+import java.io.IOException;
+import java.sql.SQLException;
+
+/** Updates that a new platform stores as patches. Right after an upgrade they get none, so the way back stays open. */
+final class ScatteredUpdates implements UpgradeSteps {
+
+    private static final String DATABASE = "app";
+    private static final String CHECKSUM = "SELECT sum(hashtext(item::text)::bigint) FROM item";
+
+    private String checksum = "";
+
+    @Override
+    public void beforeUpgrade(DevProcess old) throws SQLException {
+        load(old);
+    }
+
+    @Override
+    public void afterUpgrade(DevProcess dev) throws IOException, SQLException {
+        update(dev);
+        assertFalse(hasPatches(dev));
+    }
+
+    @Override
+    public void afterGoingBack(DevProcess old) throws SQLException {
+        assertRowsIn(old, DATABASE);
+    }
+
+    void load(DevProcess dev) throws SQLException {
+        writeAndSleep(
+                dev,
+                "CREATE TABLE item WITH (fillfactor = 20, autovacuum_enabled = off) AS"
+                        + " SELECT id, 0 AS n, repeat(md5(id::text), 20) AS body FROM generate_series(1, 8000) id");
+    }
+
+    void update(DevProcess dev) throws SQLException {
+        writeAndSleep(dev, "UPDATE item SET n = id WHERE id % 2 = 0");
+    }
+
+    void assertRowsIn(DevProcess dev, String database) throws SQLException {
+        assertEquals(checksum, UpgradeSteps.execute(dev, database, CHECKSUM));
+    }
+
+    static boolean hasPatches(DevProcess dev) throws IOException {
+        TimelineId timeline = new TimelineId(
+                dev.api().database("demo", DATABASE).path("timeline_id").asText());
+        SnapshotStore store =
+                new SnapshotStore(LocalObjectStore.forReading(dev.data().resolve("objects")), timeline);
+        return store.newest().orElseThrow().hasPatches();
+    }
+
+    private void writeAndSleep(DevProcess dev, String statement) throws SQLException {
+        UpgradeSteps.execute(dev, DATABASE, statement);
+        checksum = UpgradeSteps.execute(dev, DATABASE, CHECKSUM);
+        dev.api().stop("demo", DATABASE);
+        dev.api().awaitSnapshot("demo", DATABASE, Limits.HANG);
+    }
+}

@@ -473,10 +473,11 @@ final class TestTimelines implements AutoCloseable {
         return connection;
     }
 
-    /** Its end, whatever it reported of its load, logins and log before. */
+    /** Returns the end of a generation, and skips its routine reports. A slow stop also reports its progress. */
     private static GenerationEvent.Ended ended(TestProbe<GenerationEvent> owner) {
         GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
+                || event instanceof GenerationEvent.Busy
                 || event instanceof GenerationEvent.Logins
                 || event instanceof GenerationEvent.Logged
                 || event instanceof GenerationEvent.Executed) {

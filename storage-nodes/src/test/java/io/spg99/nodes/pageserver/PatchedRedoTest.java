@@ -148,7 +148,7 @@ class PatchedRedoTest {
     }
 
     private static void assertABranchHasAllRows() throws Exception {
-        Sealed sealed = timelines.branch(timelines.objects, parent.base, end);
+        Sealed sealed = timelines.branch(parent.base, end);
         Timeline copy = timelines.timeline(sealed.base(), TestTimelines.DATABASE, TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {

@@ -116,7 +116,7 @@ class RepairTest {
         }
         second = stopAndPublish(worker);
         main = new StoredTimeline(timelines.images.key(), parent.base, second.end(), second.end());
-        Sealed sealed = timelines.branch(timelines.objects, parent.base, second.end());
+        Sealed sealed = timelines.branch(parent.base, second.end());
         branch = new StoredTimeline(
                 sealed.image(),
                 sealed.base(),
@@ -230,9 +230,7 @@ class RepairTest {
 
     private static void assertBranchHasAllRows() throws Exception {
         Timeline copy = timelines.timeline(
-                timelines.branch(timelines.objects, parent.base, second.end()).base(),
-                TestTimelines.DATABASE,
-                TimelineBase.CREATION);
+                timelines.branch(parent.base, second.end()).base(), TestTimelines.DATABASE, TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {
             assertEquals(rows, Workload.fingerprint(connection));
@@ -424,8 +422,7 @@ class RepairTest {
         assertEquals(key, damage.object());
         assertEquals(Effect.HISTORY, damage.effect());
         assertTrue(damage.problem().contains("to " + first.end()), damage::problem);
-        String refusal = assertThrows(
-                        SealRefusedException.class, () -> timelines.branch(timelines.objects, parent.base, early))
+        String refusal = assertThrows(SealRefusedException.class, () -> timelines.branch(parent.base, early))
                 .toString();
         assertTrue(refusal.contains("damaged") && refusal.contains("spg99 db verify"), refusal);
         if (harm == Harm.DELETED) {
@@ -461,9 +458,7 @@ class RepairTest {
         expireFirstSnapshot();
         harm(layerOf(first), Harm.FLIPPED);
         Timeline copy = timelines.timeline(
-                timelines.branch(timelines.objects, parent.base, second.end()).base(),
-                TestTimelines.DATABASE,
-                TimelineBase.CREATION);
+                timelines.branch(parent.base, second.end()).base(), TestTimelines.DATABASE, TimelineBase.CREATION);
         copy.start();
         try (Connection connection = copy.connect()) {
             assertEquals(

@@ -183,9 +183,9 @@ final class TestTimelines implements AutoCloseable {
                 Clock.systemUTC());
     }
 
-    Sealed branch(ObjectStore store, TimelineBase parent, Lsn at) throws IOException {
+    Sealed branch(TimelineBase parent, Lsn at) throws IOException {
         SealRequest.Cut cut = new SealRequest.Cut(at, Optional.of(at), Optional.empty());
-        return sealer(binaries, store)
+        return sealer(binaries, objects)
                 .seal(new SealRequest(
                         newId(), images.key(), parent, cut, Lsn.ZERO, SealRequest.Contents.BRANCH, OWNER));
     }

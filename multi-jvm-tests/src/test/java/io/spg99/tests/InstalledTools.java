@@ -30,6 +30,11 @@ public final class InstalledTools {
         return release("previous");
     }
 
+    /** Does the same for the last release with data format 7, which has neither shared roles nor patches. */
+    public static String releaseOfFormatSeven() throws IOException {
+        return release("format-7");
+    }
+
     /** Does the same for the last release with data format 6, which has no locales and keeps no deleted database. */
     public static String releaseOfFormatSix() throws IOException {
         return release("format-6");

@@ -37,8 +37,14 @@ class UpgradeIT {
     @Test
     void givenADirectoryOfThePreviousRelease_whenThisBuildAndThenThatReleaseOpenIt_thenEveryCommitIsThere()
             throws Exception {
+        upgradeAndGoBack(InstalledTools.previousRelease(), new FormatsFourToSix("on"), new FormatSeven());
+    }
+
+    @Test
+    @OlderRelease
+    void givenADirectoryOfFormatSeven_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
         upgradeAndGoBack(
-                InstalledTools.previousRelease(),
+                InstalledTools.releaseOfFormatSeven(),
                 new FormatsFourToSix("on"),
                 new FormatSeven(),
                 new RolesBeforeSharing(),

@@ -297,12 +297,16 @@ class BackupCopyIT {
 
         String report = new BucketRecovery(recovered).recover("--yes");
 
-        for (String row : List.of("app .* ok", "shop .* ok", "preview .* ok", "broken .* INCOMPLETE: .*/layers/.*")) {
+        for (String row : List.of(
+                "app .* ok",
+                "shop .* ok",
+                "preview .* ok",
+                "broken .* DAMAGED: .*/layers/.*replayed from an earlier snapshot.*")) {
             assertTrue(Pattern.compile("(?m)^acme/" + row + "$").matcher(report).find(), report);
         }
         try (DevProcess dev = DevProcess.start(recovered)) {
             ledger.verify(dev.jdbcUrl("app"), marks.floorEntry(claimed).getValue(), Long.MAX_VALUE);
-            for (String name : List.of("shop", "preview")) {
+            for (String name : List.of("shop", "preview", "broken")) {
                 assertEquals(checksums.get(name), sql(dev.jdbcUrl(name), CHECKSUM), name);
             }
         }

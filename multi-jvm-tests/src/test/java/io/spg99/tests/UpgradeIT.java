@@ -4,12 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.object.ListedObject;
+import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.OlderRelease;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.JavaProcess;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.awaitility.Awaitility;
@@ -67,6 +71,61 @@ class UpgradeIT {
     @OlderRelease
     void givenADirectoryOfFormatTwo_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
         upgradeAndGoBack(InstalledTools.releaseOfFormatTwo());
+    }
+
+    @Test
+    void givenACopyOfThePreviousRelease_thenThisBuildRecoversItAndContinuesIt() throws Exception {
+        String previous = InstalledTools.previousRelease();
+        Path data = directory.resolve("data");
+        Path copy = directory.resolve("copy");
+        ScatteredUpdates patched = new ScatteredUpdates();
+        try (DevProcess old = DevProcess.startOtherBuild(previous, data)) {
+            patched.load(old);
+            patched.update(old);
+            assertTrue(ScatteredUpdates.hasPatches(old));
+            BucketRecovery.branch(old, "app", "preview");
+        }
+        List<String> pass =
+                List.of("backup", "copy", "--data", data.toString(), "--to", copy.toString(), "--wait", "0");
+        BucketRecovery.succeed(JavaProcess.start(List.of(), previous, List.of("-Xmx1g"), pass));
+        new BucketRecovery(data).backUpKeys();
+        try (DevProcess dev = recoverDuplicate(copy, "first")) {
+            patched.assertRowsIn(dev, "app");
+            patched.assertRowsIn(dev, "preview");
+        }
+
+        Ledger later;
+        try (DevProcess dev = DevProcess.start(data)) {
+            later = fill(dev, "later");
+            UpgradeSteps.execute(dev, "app", "CREATE TABLE added AS SELECT 7");
+            for (String database : List.of("app", "later")) {
+                dev.api().stop("demo", database);
+                dev.api().awaitSnapshot("demo", database, Limits.HANG);
+            }
+        }
+        List<ListedObject> layers = layersIn(copy);
+        BucketRecovery.succeed(new BucketRecovery(data).startCopy(copy, "--wait", "0", "--verify-within", "0"));
+        assertTrue(!layers.isEmpty() && layersIn(copy).containsAll(layers), "the pass has stored a layer again");
+        try (DevProcess dev = recoverDuplicate(copy, "second")) {
+            patched.assertRowsIn(dev, "app");
+            assertEquals("7", UpgradeSteps.execute(dev, "app", "TABLE added"));
+            later.at(dev.jdbcUrl("later")).verify();
+        }
+    }
+
+    private static List<ListedObject> layersIn(Path copy) throws IOException {
+        return LocalObjectStore.forReading(copy).describe("timelines/").stream()
+                .filter(object -> object.key().contains("/layers/"))
+                .toList();
+    }
+
+    private DevProcess recoverDuplicate(Path copy, String name) throws Exception {
+        Path data = Files.createDirectory(directory.resolve(name));
+        BucketRecovery.succeed(new ProcessBuilder(
+                        "cp", "-a", copy.toString(), data.resolve("objects").toString())
+                .start());
+        new BucketRecovery(data).recover("--yes");
+        return DevProcess.start(data);
     }
 
     private void upgradeAndGoBack(String previous, UpgradeSteps... features) throws Exception {

@@ -36,7 +36,7 @@ public final class JavaProcess {
     }
 
     /** @param classPath instead of this JVM's */
-    static Process start(List<String> wrapper, String classPath, List<String> options, List<String> arguments)
+    public static Process start(List<String> wrapper, String classPath, List<String> options, List<String> arguments)
             throws IOException {
         return new ProcessBuilder(command(wrapper, classPath, options, arguments))
                 .redirectErrorStream(true)

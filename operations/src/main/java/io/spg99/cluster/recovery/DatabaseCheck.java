@@ -16,13 +16,16 @@ import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.retention.Fallback;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.DamageMarks;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -66,6 +69,9 @@ final class DatabaseCheck {
     /** The large objects that were read. Databases share base images, and branches share layers. */
     private final Set<String> intact = ConcurrentHashMap.newKeySet();
 
+    /** The layers and run tables in which a check has found damage. */
+    private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+
     /** The IDs of the databases that are read completely. Guarded by itself. */
     private final Set<String> admitted = new HashSet<>();
 
@@ -87,6 +93,13 @@ final class DatabaseCheck {
 
     List<Assessment> checkAll(List<CatalogReader.Entry> entries) throws IOException {
         return Parallel.map(entries, replay ? REPLAYS_AT_ONCE : CHECKS_AT_ONCE, this::checkInTime);
+    }
+
+    /** The verdicts assume that seals avoid the damage that was found, so a recovery must call this. */
+    void markDamageIn(ObjectStore objects) throws IOException {
+        for (String key : damaged) {
+            DamageMarks.put(objects, key);
+        }
     }
 
     Assessment checkInTime(CatalogReader.Entry entry) throws IOException {
@@ -171,6 +184,7 @@ final class DatabaseCheck {
             throws IOException {
         Verifier verifier = new Verifier(bucket, owner, timelines, readsAll, Verifier.SETTLING).allowingGaps(ofCopy);
         List<Damage> damage = (readsAll ? verifier.sharing(intact) : verifier).verify();
+        damage.stream().filter(Damage::concernsBlocks).forEach(one -> damaged.add(one.object()));
         Set<String> replaced =
                 damage.isEmpty() ? Set.of() : replacedByWal(timelines.getFirst().base());
         if (replaced.isEmpty()) {
@@ -178,7 +192,7 @@ final class DatabaseCheck {
         }
         // A restore point or a former timeline may share such an object.
         List<StoredTimeline> others = timelines.subList(1, timelines.size());
-        Set<String> shared = new Verifier(bucket, owner, others, false, Duration.ZERO)
+        Set<String> shared = new Verifier(bucket, owner, others, readsAll, Duration.ZERO)
                 .verify().stream().map(Damage::object).collect(Collectors.toSet());
         return damage.stream()
                 .map(one -> replaced.contains(one.object()) && !shared.contains(one.object())
@@ -192,14 +206,28 @@ final class DatabaseCheck {
                 .toList();
     }
 
-    /** Returns the keys of the missing objects that a seal does without. */
+    /** Returns the keys of the missing or damaged objects that a seal does without. */
     private Set<String> replacedByWal(TimelineBase timeline) throws IOException {
         Optional<Manifest> newest = new SnapshotStore(bucket, timeline.timeline()).newest();
         return newest.isEmpty()
                 ? Set.of()
-                : Fallback.from(bucket, timeline, newest.get())
-                        .map(Fallback::missing)
-                        .orElse(Set.of());
+                : fallback(timeline, newest.get()).map(Fallback::missing).orElse(Set.of());
+    }
+
+    private Optional<Fallback> fallback(TimelineBase timeline, Manifest chosen) throws IOException {
+        return Fallback.from(bucket, timeline, chosen, new SnapshotDamage(bucket, this::suspects));
+    }
+
+    private Set<String> suspects(Manifest manifest) throws IOException {
+        Parallel.map(new SnapshotStore(bucket, manifest.timeline()).objectsOf(manifest), REQUESTS_AT_ONCE, object -> {
+            try {
+                return requireObject(object);
+            } catch (FileNotFoundException | EOFException e) {
+                damaged.add(object.key());
+                return new byte[0];
+            }
+        });
+        return damaged;
     }
 
     private Assessment checkTimeline(TimelineOwner owner, Base base, Lsn inJournal) throws IOException {
@@ -217,6 +245,7 @@ final class DatabaseCheck {
         if (replay) {
             try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {
                 TimelineId trial = new TimelineId(UUID.randomUUID().toString().replace("-", ""));
+                markDamageIn(rehearsal.objects());
                 workspace.seal(rehearsal.objects(), trial, base, wal.end(), owner);
             }
         }
@@ -235,16 +264,18 @@ final class DatabaseCheck {
         Optional<Manifest> newest = snapshots.newestUpTo(end);
         Optional<Manifest> start = newest.isEmpty()
                 ? newest
-                : Fallback.from(bucket, timeline, newest.get())
-                        .map(Fallback::start)
-                        .orElse(newest);
+                : fallback(timeline, newest.get()).map(Fallback::start).orElse(newest);
         if (start.isEmpty()) {
             if (!new Pins(bucket).beginsOnImage(timeline.timeline())) {
                 throw new FileNotFoundException("it has no readable snapshot whose WAL is in the bucket");
             }
             return timeline.start();
         }
-        Parallel.map(snapshots.objectsOf(start.get()), REQUESTS_AT_ONCE, this::requireObject);
+        for (StoredObject object : snapshots.objectsOf(start.get())) {
+            if (damaged.contains(object.key())) {
+                requireObject(object);
+            }
+        }
         return start.get().walStart();
     }
 

@@ -98,7 +98,7 @@ public final class Recovery {
     public boolean check() throws IOException {
         try (Site.Bucket bucket = openBucket();
                 Workspace workspace = Workspace.open(site, bucket.objects())) {
-            Report report = examine(bucket.objects(), workspace, CHECK_ROUNDS);
+            Report report = examine(bucket.objects(), workspace, CHECK_ROUNDS).report();
             say.accept(
                     report.hasProblem()
                             ? "The check failed: a recovery would lose data. Nothing was changed."
@@ -123,7 +123,8 @@ public final class Recovery {
                 SignsOfLife.requireNoSeed(site);
             }
             try (Workspace workspace = Workspace.open(site, bucket.objects())) {
-                Report report = examine(bucket.objects(), workspace, 1);
+                Examined examined = examine(bucket.objects(), workspace, 1);
+                Report report = examined.report();
                 // A copy shows no sign of its platform, and a pass ends when it sees the recovery.
                 boolean ofCopy = Survey.lastPass(site.recoveries(bucket.objects(), keys.platform()), bucket.objects())
                         .isPresent();
@@ -143,7 +144,7 @@ public final class Recovery {
                     // The operator may have taken minutes, in which even an idle platform may have written.
                     SignsOfLife.requireQuiet(bucket.objects(), report, line -> {});
                 }
-                store(report.survey(), workspace, directory, ofCopy);
+                store(examined, workspace, directory, ofCopy);
                 sayNextSteps(report);
                 return report.count(Verdict.LOST) == 0;
             }
@@ -202,8 +203,10 @@ public final class Recovery {
                         .collect(Collectors.joining(", "));
     }
 
+    private record Examined(Report report, DatabaseCheck check) {}
+
     /** A later round reads a newer catalog, and checks only the databases that had a problem or were not known. */
-    private Report examine(ObjectStore bucket, Workspace workspace, int rounds) throws IOException {
+    private Examined examine(ObjectStore bucket, Workspace workspace, int rounds) throws IOException {
         say.accept("Reading the catalog and the databases in %s …".formatted(site.bucketName()));
         Recoveries system = site.recoveries(bucket, keys.platform());
         Optional<CompletePass> copied = Survey.lastPass(system, bucket);
@@ -239,7 +242,7 @@ public final class Recovery {
                 if (!report.hasProblem() || round == rounds) {
                     report.print(bucket, say);
                     checkKeys(survey.keys(), survey.unreadable(), copied);
-                    return report;
+                    return new Examined(report, check);
                 }
                 say.accept("Something is missing. Checking again, because a running platform may be changing it …");
                 LockSupport.parkNanos(ROUND_PAUSE.toNanos());
@@ -302,8 +305,9 @@ public final class Recovery {
      * The keys come first, so that a start after an interruption cannot create another platform in this directory. The
      * number comes last, because a node refuses to start with one that the bucket does not have.
      */
-    private void store(Survey survey, Workspace workspace, Site.Directory directory, boolean ofCopy)
+    private void store(Examined examined, Workspace workspace, Site.Directory directory, boolean ofCopy)
             throws IOException {
+        Survey survey = examined.report().survey();
         keys.restore(site.data());
         directory.prepare();
         if (!keys.differences(survey.keys()).isEmpty()) {
@@ -312,6 +316,7 @@ public final class Recovery {
         try (Site.Bucket bucket = site.writeBucket()) {
             Recoveries system = site.recoveries(bucket.objects(), keys.platform());
             new CopyRecords(bucket.objects()).markRecovered(survey.number());
+            examined.check().markDamageIn(bucket.objects());
             Sealed sealed =
                     workspace.seal(bucket.objects(), survey.successor(), survey.source(), survey.end(), Survey.SYSTEM);
             system.putSuccessor(survey.number(), new Base(sealed.image(), sealed.base()));

@@ -7,6 +7,8 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
@@ -29,11 +31,13 @@ public final class PgControl {
     private static final int VERSION = 8;
     private static final int CATALOG = 12;
     private static final int STATE = 16;
+    private static final int TIME = 24;
     private static final int CHECKPOINT = 32;
     private static final int REDO = 40;
     private static final int TIMELINE = 48;
     private static final int PREVIOUS_TIMELINE = 52;
     private static final int OLDEST_XID = 84;
+    private static final int CHECKPOINT_TIME = 104;
     private static final int CHECKPOINT_LENGTH = 88;
 
     /** From wal_level to track_commit_timestamp: the settings that a hot standby compares with its own. */
@@ -207,6 +211,23 @@ public final class PgControl {
      */
     public void writeAs(Path pgdata, long systemIdentifier, byte[] nonce) throws IOException {
         Files.write(file(pgdata), contentAs(systemIdentifier, nonce), StandardOpenOption.WRITE);
+    }
+
+    /**
+     * Writes this content without what differs between two replays of the same WAL. The time of the last change becomes
+     * that of the checkpoint, and the nonce is derived from the base image's, which is secret too.
+     */
+    public void writeReproducibly(Path pgdata, PgControl image) throws IOException {
+        MessageDigest nonce;
+        try {
+            nonce = MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java has SHA-256", e);
+        }
+        nonce.update(image.bytes.slice(NONCE, NONCE_LENGTH));
+        nonce.update(bytes.slice(SYSTEM_IDENTIFIER, Long.BYTES));
+        new PgControl(copyTo(new byte[FILE_SIZE]).putLong(TIME, bytes.getLong(CHECKPOINT_TIME)))
+                .writeAs(pgdata, systemIdentifier(), nonce.digest());
     }
 
     /** Returns the bytes that {@link #writeAs} writes. */

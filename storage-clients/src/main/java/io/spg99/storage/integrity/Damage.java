@@ -75,6 +75,11 @@ public record Damage(
         return new Damage(object, kind, problem, effect, List.of(), List.of(), "");
     }
 
+    /** Returns true for a layer or for run tables, which an earlier snapshot may do without. */
+    public boolean concernsBlocks() {
+        return kind == Kind.LAYER || kind == Kind.RUN_TABLES;
+    }
+
     public Damage withFiles(List<String> paths) {
         return new Damage(object, kind, problem, effect, paths, relations, remedy);
     }

@@ -57,7 +57,7 @@ record RedoFiles(
         try {
             SoftBasebackup laid = SoftBasebackup.lay(snapshot, pgdata, content, user);
             ReadThrough agent = ReadThrough.create(
-                    pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking), settings);
+                    pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking, true), settings);
             laid.tell(agent);
             Map<String, String> environment = library.get().environment(shared, pgdata);
             return new RedoFiles(pgdata, directory.content(), Optional.of(agent), environment, Optional.of(shared));

@@ -289,6 +289,8 @@ public final class RedoWorker implements SnapshotMaker {
             throw new IOException("redo did not end at its target: timeline="
                     + job.base().timeline() + " target=" + records.checkpoint() + " actual=" + control.checkpoint());
         }
+        // A repair relies on the same WAL giving the same layers.
+        control.writeReproducibly(replay.pgdata(), PgControl.read(images.files(job.image())));
         SnapshotBuilder.Target target = new SnapshotBuilder.Target(
                 history.last().generation(),
                 control.redo(),

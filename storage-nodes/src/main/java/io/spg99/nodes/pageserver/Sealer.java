@@ -12,6 +12,7 @@ import io.spg99.storage.retention.SealProtocol;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.IndexCache;
+import io.spg99.storage.snapshot.NewestObjectsCheck;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
@@ -37,6 +38,7 @@ public final class Sealer {
     private final Clock clock;
     private final Preparer preparer;
     private final SharedReplays replays;
+    private final NewestObjectsCheck check;
     private final IndexCache indexes = new IndexCache();
     private final SecureRandom random = new SecureRandom();
 
@@ -47,6 +49,7 @@ public final class Sealer {
         this.replayer = replayer;
         this.objects = objects;
         this.replays = new SharedReplays(objects);
+        this.check = new NewestObjectsCheck(objects);
         // Nobody asks for a seal while a node that knows nothing of histories is in the cluster.
         this.collector = new Collector(objects, replayer.settings().retention(), clock, () -> true);
         this.clock = clock;
@@ -92,13 +95,28 @@ public final class Sealer {
         }
     }
 
+    /** If the replay meets damage that nobody knew of, the next attempt can begin at an earlier snapshot. */
     private Sealed attempt(SealRequest request) throws IOException {
+        while (true) {
+            FailedReads reads = new FailedReads(objects);
+            try {
+                return attempt(request, reads);
+            } catch (IOException e) {
+                if (Thread.currentThread().isInterrupted() || !reads.markAll()) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Sealed attempt(SealRequest request, ObjectStore layers) throws IOException {
         TimelineBase source = request.source();
         WalArchive archive = new WalArchive(objects, source.timeline(), source.segmentSize());
-        SnapshotStore store = new SnapshotStore(objects, request.timeline(), indexes);
+        SnapshotStore store = new SnapshotStore(layers, request.timeline(), indexes);
         PhaseTimes times = new PhaseTimes();
         try (SealThreads beside = new SealThreads()) {
             Sealed sealed = new SealProtocol(objects, collector, archive, beside, random, request)
+                    .suspecting(check)
                     .run(replays.of(
                             request,
                             new SealReplay(replayer, objects, store, archive, clock, request, times, preparer)));

@@ -290,6 +290,7 @@ class RepairTest {
         Map<String, Long> contents = contents(running);
         Map<String, Long> ofBranch = contents(newest(branch));
         for (Manifest manifest : List.of(first, second)) {
+            byte[] intact = bytes(layerOf(manifest));
             harm(layerOf(manifest), harm);
             assertEquals(
                     Effect.DATA,
@@ -297,6 +298,7 @@ class RepairTest {
             assertEquals(
                     "rebuilt from an older snapshot and the WAL",
                     assertFoundAndRepaired(main, layerOf(manifest), harm));
+            assertArrayEquals(intact, bytes(layerOf(manifest)));
         }
         assertEquals(contents, contents(running));
         assertEquals(ofBranch, contents(newest(branch)));
@@ -443,6 +445,8 @@ class RepairTest {
         Damage damage = inspect(Mode.REPAIR, main).damage().getFirst();
         assertEquals(Effect.DATA, damage.effect());
         assertEquals(List.of("table public.orders"), damage.relations());
+        assertTrue(
+                damage.remedy().endsWith("the moments from LSN " + second.end() + " on stay damaged"), damage::remedy);
         assertArrayEquals(harmed, bytes(layerOf(first)));
 
         // A lost index makes all blocks unreadable, until a repair has saved those that are left.

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -24,7 +25,9 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -38,6 +41,7 @@ import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.socket.SocketSecret;
@@ -47,6 +51,8 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
 import io.spg99.testing.TestServers;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -93,7 +99,17 @@ final class TestTimelines implements AutoCloseable {
     private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
 
     TestTimelines() throws Exception {
-        root = TestServers.reachableDirectory("spg99-pages-");
+        this(TestServers.reachableDirectory("spg99-pages-"));
+    }
+
+    /** For a test with many starts and small databases. CI names a directory in memory. */
+    static TestTimelines inTestData() throws Exception {
+        Path root = Files.createTempDirectory(Path.of(System.getProperty("spg99.test.data", "/tmp")), "spg99-pages-");
+        return new TestTimelines(Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x")));
+    }
+
+    private TestTimelines(Path root) throws Exception {
+        this.root = root;
         user = TestServers.shared().user();
         binaries = TestServers.shared().binaries();
         objects = new LocalObjectStore(root.resolve("objects"));
@@ -220,11 +236,36 @@ final class TestTimelines implements AutoCloseable {
         return timeline;
     }
 
+    /** A timeline whose computes give up a read of a missing object at once. */
+    Timeline impatientTimeline(TimelineBase base) throws IOException {
+        return timeline(new MissingIsDamaged(objects), ReadThroughSettings.DEFAULT, base, DATABASE);
+    }
+
+    /** A compute repeats the read of a missing object for half a minute, but gives up a damaged one at once. */
+    private static final class MissingIsDamaged extends ForwardingObjectStore {
+
+        MissingIsDamaged(ObjectStore next) {
+            super(next);
+        }
+
+        @Override
+        public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
+            try {
+                return super.read(ranges);
+            } catch (FileNotFoundException | EOFException e) {
+                CorruptSnapshotException damaged =
+                        new CorruptSnapshotException(ranges.getFirst().key(), e.toString());
+                damaged.initCause(e);
+                throw damaged;
+            }
+        }
+    }
+
     static TimelineId newId() {
         return new TimelineId(UUID.randomUUID().toString().replace("-", ""));
     }
 
-    private TimelineBase newBase() throws IOException {
+    TimelineBase newBase() throws IOException {
         return images.newBase(newId());
     }
 
@@ -258,6 +299,7 @@ final class TestTimelines implements AutoCloseable {
         final String database;
         final ComputeNode node;
         final MeterRegistry meters;
+        private final Optional<ReadThroughCaches> cache;
         private Profile profile = Profile.L1;
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
         final ActorRef<QuorumCommand> quorum;
@@ -280,6 +322,7 @@ final class TestTimelines implements AutoCloseable {
             this.database = database;
             this.quorum = safekeepers.quorum(base);
             this.meters = meters;
+            this.cache = cache;
             node = new ComputeNode(
                     binaries,
                     user,
@@ -396,6 +439,11 @@ final class TestTimelines implements AutoCloseable {
         }
 
         void start(QuorumReply.Prepared prepared) {
+            assertEquals(Optional.empty(), tryToStart(prepared));
+        }
+
+        /** Returns the end of the generation if it does not come up. */
+        Optional<GenerationEvent.Ended> tryToStart(QuorumReply.Prepared prepared) {
             current = Optional.of(prepared);
             owner = safekeepers.kit().createTestProbe(GenerationEvent.class);
             actor = safekeepers
@@ -417,32 +465,48 @@ final class TestTimelines implements AutoCloseable {
                             owner.getRef()));
             actor.tell(new GenerationCommand.Recover(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources())));
-            GenerationEvent first = owner.receiveMessage();
+            GenerationEvent first = nextChange(owner);
             if (!(first instanceof GenerationEvent.Accepting accepting)) {
-                throw new AssertionError("expected Accepting: actual=" + first);
+                return Optional.of(assertInstanceOf(GenerationEvent.Ended.class, first));
             }
             writer = accepting.writer();
             safekeepers.ask(
                     quorum,
                     QuorumReply.Following.class,
                     asker -> new QuorumCommand.Follow(generation, writer, asker, events.getRef()));
-            configured =
-                    owner.expectMessageClass(GenerationEvent.Configured.class).version();
+            GenerationEvent second = nextChange(owner);
+            if (second instanceof GenerationEvent.Configured done) {
+                configured = done.version();
+                return Optional.empty();
+            }
+            quorum.tell(new QuorumCommand.Release(generation));
+            return Optional.of(assertInstanceOf(GenerationEvent.Ended.class, second));
         }
 
         void stop() {
-            actor.tell(GenerationCommand.Stop.INSTANCE);
-            GenerationEvent.Ended ended = TestTimelines.ended(owner);
+            GenerationEvent.Ended ended = end(GenerationCommand.Stop.INSTANCE);
             if (!ended.orderly()) {
                 throw new AssertionError("expected an orderly stop: actual=" + ended);
             }
-            quorum.tell(new QuorumCommand.Release(generation));
         }
 
         void kill() {
-            actor.tell(GenerationCommand.Kill.INSTANCE);
-            TestTimelines.ended(owner);
+            end(GenerationCommand.Kill.INSTANCE);
+        }
+
+        GenerationEvent.Ended end(GenerationCommand how) {
+            actor.tell(how);
+            GenerationEvent.Ended ended = assertInstanceOf(GenerationEvent.Ended.class, nextChange(owner));
             quorum.tell(new QuorumCommand.Release(generation));
+            return ended;
+        }
+
+        /** Ends the threads of a timeline whose last generation has ended. */
+        void discard() {
+            safekeepers.kit().stop(quorum);
+            nodes.remove(node);
+            node.close();
+            cache.filter(caches::remove).ifPresent(ReadThroughCaches::close);
         }
 
         /** As the superuser, over the Unix socket. */
@@ -473,8 +537,8 @@ final class TestTimelines implements AutoCloseable {
         return connection;
     }
 
-    /** Returns the end of a generation, and skips its routine reports. A slow stop also reports its progress. */
-    private static GenerationEvent.Ended ended(TestProbe<GenerationEvent> owner) {
+    /** Skips the routine reports of a generation. A slow start or stop also reports its progress. */
+    private static GenerationEvent nextChange(TestProbe<GenerationEvent> owner) {
         GenerationEvent event = owner.receiveMessage();
         while (event instanceof GenerationEvent.Load
                 || event instanceof GenerationEvent.Busy
@@ -483,6 +547,6 @@ final class TestTimelines implements AutoCloseable {
                 || event instanceof GenerationEvent.Executed) {
             event = owner.receiveMessage();
         }
-        return assertInstanceOf(GenerationEvent.Ended.class, event);
+        return event;
     }
 }

@@ -5,6 +5,7 @@ import io.spg99.storage.thread.Parallel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,10 @@ record CopyAudit(Transfers transfers, Comparison objects) {
                 .filter(chosen)
                 .map(ListedObject::key)
                 .toList();
+        return read(keys);
+    }
+
+    List<Finding> read(List<String> keys) throws IOException {
         return Parallel.map(keys, transfers.parallel(), key -> transfers.withPermit(() -> read(key))).stream()
                 .flatMap(Optional::stream)
                 .toList();
@@ -79,9 +84,18 @@ record CopyAudit(Transfers transfers, Comparison objects) {
     /** Returns the keys of the objects that are still not intact. */
     Set<String> mend(List<Finding> findings) throws IOException {
         Set<String> left = new TreeSet<>();
-        for (Finding finding : findings) {
+        // Layers and run tables come last, because the manifests say which of their parts are needed.
+        for (Finding finding : findings.stream()
+                .sorted(Comparator.comparing(one -> ObjectCheck.hasParts(one.key())))
+                .toList()) {
             String key = finding.key();
-            if (finding.fault() == Fault.DAMAGED && transfers.replace(key)) {
+            if (ObjectCheck.hasParts(key)) {
+                switch (transfers.withPermit(new LayerMending(transfers, key)::run)) {
+                    case MENDED -> transfers.progress().onMended(key);
+                    case DAMAGED -> left.add(key);
+                    case UNUSED -> LOG.debug("nothing needs a damaged object of the copy: object={}", key);
+                }
+            } else if (finding.fault() == Fault.DAMAGED && transfers.replace(key)) {
                 transfers.progress().onMended(key);
             } else if (WalCopy.isSuperseded(key, objects.sourceKeys())) {
                 // The check of the copy finds the gap, if no other object has this WAL.

@@ -1,12 +1,11 @@
 package io.spg99.storage.backup;
 
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.snapshot.CheckedZstd;
-import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ObjectBytes;
 import io.spg99.storage.snapshot.ObjectFormats;
-import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.ObjectUser;
 import io.spg99.storage.snapshot.StoredLayer;
 import io.spg99.storage.snapshot.StoredTables;
 import io.spg99.storage.snapshot.TableObject;
@@ -18,6 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -38,7 +39,19 @@ final class ObjectCheck {
 
     private static final int CHUNK = 1 << 16;
 
+    enum State {
+        INTACT,
+        /** A layer lacks blocks that no manifest of its store needs, but those of another store may. */
+        PARTIAL,
+        DAMAGED
+    }
+
     private ObjectCheck() {}
+
+    /** Returns true for layers and run tables, of which each manifest uses other parts. */
+    static boolean hasParts(String key) {
+        return key.contains("/layers/");
+    }
 
     /** Returns true for the objects that a recovery needs, but of which {@link #isIntact} can test only the form. */
     static boolean lacksChecksum(String key) {
@@ -54,26 +67,52 @@ final class ObjectCheck {
             return Optional.of(key.replace("/snapshot-copies/", "/snapshots/"));
         }
         String original = TableObject.originalKey(key);
-        return key.contains("/layers/") || original.endsWith(".tar.zst")
+        return hasParts(key) || original.endsWith(".tar.zst")
                 ? Optional.of(key.equals(original) ? TableObject.copyKey(key) : original)
                 : Optional.empty();
     }
 
-    /** @param store the one that the file was read from; only run tables need other objects of it */
     static boolean isIntact(ObjectStore store, String key, Path file) throws IOException {
-        if (key.contains("/layers/")) {
-            try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
-                ObjectBytes bytes = range -> {
-                    byte[] part = new byte[Math.clamp(content.length() - range.offset(), 0, range.length())];
-                    content.seek(range.offset());
-                    content.readFully(part);
-                    return part;
-                };
-                return StoredTables.hasHeader(bytes, key)
-                        ? areIntactTables(store, key, file)
-                        : StoredLayer.isIntact(bytes, key, content.length());
+        return stateOf(store, key, file) != State.DAMAGED;
+    }
+
+    /** @param store the one that the file was read from; only layers and run tables need other objects of it */
+    static State stateOf(ObjectStore store, String key, Path file) throws IOException {
+        if (!hasParts(key)) {
+            return isWellFormed(key, file) ? State.INTACT : State.DAMAGED;
+        }
+        try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
+            ObjectBytes bytes = range -> {
+                byte[] part = new byte[Math.clamp(content.length() - range.offset(), 0, range.length())];
+                content.seek(range.offset());
+                content.readFully(part);
+                return part;
+            };
+            if (StoredTables.hasHeader(bytes, key)) {
+                return areIntactTables(store, key, file) ? State.INTACT : State.DAMAGED;
+            }
+            Optional<BitSet> absent = StoredLayer.absentBlocks(bytes, key, content.length());
+            return absent.isPresent() ? stateOfLayer(store, key, absent.get()) : State.DAMAGED;
+        }
+    }
+
+    private static State stateOfLayer(ObjectStore store, String key, BitSet absent) throws IOException {
+        if (absent.isEmpty()) {
+            return State.INTACT;
+        }
+        for (Manifest user : ObjectUser.manifestsOf(store, key)) {
+            Optional<StoredLayer> layer = StoredLayer.find(store, user, key);
+            if (layer.isPresent()
+                    && !layer.get()
+                            .lostBlocks(new StoredLayer.State(Optional.empty(), absent), user)
+                            .isEmpty()) {
+                return State.DAMAGED;
             }
         }
+        return State.PARTIAL;
+    }
+
+    private static boolean isWellFormed(String key, Path file) throws IOException {
         if (COMPRESSED.matcher(key).find()) {
             return decompresses(file);
         }
@@ -118,17 +157,17 @@ final class ObjectCheck {
         if (hasContent(store, twin, file)) {
             return true;
         }
+        List<StoredTables> users = usersOfTables(store, key);
+        byte[] content = Files.readAllBytes(file);
+        return users.isEmpty() ? !store.exists(twin) : users.stream().allMatch(user -> user.areIn(content));
+    }
+
+    /** Returns an object of run tables as each timeline of a store uses it; nothing for a layer. */
+    static List<StoredTables> usersOfTables(ObjectStore store, String key) throws IOException {
         String original = TableObject.originalKey(key);
-        SnapshotStore snapshots = new SnapshotStore(store, PageKeys.timelineOf(original));
-        for (ManifestHeads.Head head : new ManifestHeads(1).list(snapshots).readable()) {
-            if (head.objects().stream().anyMatch(object -> object.key().equals(original))) {
-                byte[] content = Files.readAllBytes(file);
-                return StoredTables.of(store, snapshots.read(head.name())).stream()
-                        .anyMatch(tables -> tables.key().equals(original) && tables.areIn(content));
-            }
-        }
-        // Only branches use these tables. The check of each branch verifies them.
-        return !store.exists(twin);
+        return ObjectUser.manifestsOf(store, original).stream()
+                .flatMap(user -> StoredTables.find(store, user, original).stream())
+                .toList();
     }
 
     /** Returns true if the object exists and has exactly the content of the file. */

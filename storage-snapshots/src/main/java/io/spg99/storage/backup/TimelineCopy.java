@@ -2,10 +2,14 @@ package io.spg99.storage.backup;
 
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.snapshot.DamageMarks;
+import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.ReplacedManifests;
+import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.wal.TimelineId;
@@ -83,7 +87,7 @@ final class TimelineCopy {
     }
 
     static boolean isMarker(String key) {
-        return MARKERS.contains(kind(key));
+        return MARKERS.contains(kind(key)) || DamageMarks.isOne(key);
     }
 
     /** Returns the word after a timeline's prefix, or nothing for any other key. */
@@ -290,7 +294,21 @@ final class TimelineCopy {
         List<Head> published =
                 manifests.stream().filter(head -> has(objects, head)).toList();
         objects.copy(keys(snapshots.copies(), published)::contains);
+        for (Head head : published) {
+            if (objects.sourceKeys().contains(new ReplacedManifests(snapshots).key(head.name()))) {
+                replaceIfBetter(head.name());
+            }
+        }
         return published;
+    }
+
+    /** A repair has replaced this manifest in the source. The copy keeps its own, unless that one is damaged here too. */
+    private void replaceIfBetter(String name) throws IOException {
+        Manifest own = new SnapshotStore(transfers.target(), timeline).read(name);
+        if (new SnapshotDamage(transfers.target(), SnapshotDamage.Suspects.NONE).isBetter(snapshots.read(name), own)) {
+            transfers.replace(snapshots.manifests() + name);
+            transfers.replace(snapshots.copies() + name);
+        }
     }
 
     private boolean has(Comparison objects, Head manifest) {

@@ -2,6 +2,7 @@ package io.spg99.storage.backup;
 
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.snapshot.DamageMarks;
 import io.spg99.storage.thread.Parallel;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -59,8 +60,12 @@ record Transfers(
         void check() throws IOException;
     }
 
-    /** An intact object of the source in a local file. */
-    record Download(String key, Path file) {}
+    /**
+     * An object for the target in a local file.
+     *
+     * @param partial it lacks blocks or run tables
+     */
+    record Download(String key, Path file, boolean partial) {}
 
     static Transfers of(
             ObjectStore source,
@@ -118,7 +123,7 @@ record Transfers(
             Path file = newFile();
             boolean exists = fetch(source, key, file);
             if (exists) {
-                store(new Download(key, file), false);
+                store(new Download(key, file, true), false);
             }
             return exists;
         });
@@ -152,11 +157,12 @@ record Transfers(
             if (!exists && place.equals(key)) {
                 return Optional.empty();
             }
-            if (exists && ObjectCheck.isIntact(source, place, file)) {
+            ObjectCheck.State state = exists ? ObjectCheck.stateOf(source, place, file) : ObjectCheck.State.DAMAGED;
+            if (state != ObjectCheck.State.DAMAGED) {
                 if (!place.equals(key)) {
                     LOG.warn("an object of the source is damaged, so its twin is copied: object={}", key);
                 }
-                return Optional.of(new Download(key, file));
+                return Optional.of(new Download(key, file, state == ObjectCheck.State.PARTIAL));
             }
         }
         Files.deleteIfExists(file);
@@ -206,15 +212,22 @@ record Transfers(
         return withPermit(() -> {
             Optional<Download> download = download(key);
             if (download.isPresent()) {
-                guard.check();
-                store(download.get(), true);
+                replace(download.get());
             }
             return download.isPresent();
         });
     }
 
+    void replace(Download better) throws IOException {
+        guard.check();
+        store(better, true);
+    }
+
     private void store(Download download, boolean replaces) throws IOException {
         try {
+            if (download.partial()) {
+                DamageMarks.put(target, download.key());
+            }
             if (replaces) {
                 target.replace(download.key(), download.file());
             } else {

@@ -4,6 +4,7 @@ import io.spg99.storage.backup.CopyAudit.Finding;
 import io.spg99.storage.backup.CopyIndex.Entry;
 import io.spg99.storage.object.ListedObject;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.snapshot.DamageMarks;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
@@ -197,6 +198,13 @@ final class Updates {
         TimelineCopy.Result result = copier.copy(own, before);
 
         List<ListedObject> stored = own.target().describe(listed.prefix());
+        // A layer that lacks blocks may have just arrived, or a manifest that needs them.
+        List<String> partial = DamageMarks.in(
+                        stored.stream().map(ListedObject::key).toList())
+                .stream()
+                .filter(key -> !damaged.contains(key))
+                .toList();
+        damaged.addAll(audit.mend(audit.read(partial)));
         Set<String> refused = new TreeSet<>(own.refused());
         stored.stream().map(ListedObject::key).filter(refused::remove).forEach(damaged::add);
         CopyNotes after = new CopyNotes(

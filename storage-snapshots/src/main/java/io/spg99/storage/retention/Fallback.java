@@ -1,33 +1,29 @@
 package io.spg99.storage.retention;
 
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.object.StoredObject;
-import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.safekeeper.DamagedWalException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Where a replay begins instead of a snapshot that lacks a layer. A replay reads only the blocks that the WAL changes,
+ * Where a replay begins instead of a damaged snapshot. A replay reads only the blocks that the WAL changes,
  * so it could succeed over that snapshot, and leave a timeline with blocks that nobody can read.
  *
- * @param start the newest earlier snapshot that has all its objects; empty for the base image
+ * @param start the newest earlier snapshot that is intact; empty for the base image
  * @param skipped the names of the snapshots after it
- * @param missing the keys of the objects that those snapshots lack
+ * @param missing the keys of the objects that are missing or damaged in those snapshots
  */
 public record Fallback(Optional<Manifest> start, List<String> skipped, Set<String> missing) {
 
@@ -36,11 +32,16 @@ public record Fallback(Optional<Manifest> start, List<String> skipped, Set<Strin
         missing = Set.copyOf(missing);
     }
 
-    /** Returns empty if the snapshot is complete, or if no earlier start has all its objects and its WAL. Blocks. */
+    /** Returns empty if the snapshot is intact, or if no earlier start is intact and has its WAL. Blocks. */
     public static Optional<Fallback> from(ObjectStore objects, TimelineBase base, Manifest chosen) throws IOException {
+        return from(objects, base, chosen, new SnapshotDamage(objects, SnapshotDamage.Suspects.NONE));
+    }
+
+    /** Does the same for a caller that knows more about the damage. */
+    public static Optional<Fallback> from(
+            ObjectStore objects, TimelineBase base, Manifest chosen, SnapshotDamage damage) throws IOException {
         SnapshotStore snapshots = new SnapshotStore(objects, base.timeline());
-        Map<TimelineId, Set<String>> layers = new HashMap<>();
-        Set<String> missing = missing(objects, chosen, layers);
+        Set<String> missing = damage.objectsOf(chosen);
         if (missing.isEmpty()) {
             return Optional.empty();
         }
@@ -51,7 +52,7 @@ public record Fallback(Optional<Manifest> start, List<String> skipped, Set<Strin
                 continue;
             }
             start = read(snapshots, name);
-            Set<String> lacking = start.isPresent() ? missing(objects, start.get(), layers) : Set.of();
+            Set<String> lacking = start.isPresent() ? damage.objectsOf(start.get()) : Set.of();
             if (!lacking.isEmpty()) {
                 missing.addAll(lacking);
                 skipped.add(name);
@@ -62,9 +63,24 @@ public record Fallback(Optional<Manifest> start, List<String> skipped, Set<Strin
             return Optional.empty();
         }
         Lsn from = Lsn.max(base.end(), start.map(Manifest::walStart).orElse(Lsn.ZERO));
+        return hasWal(objects, base, from, chosen.end())
+                ? Optional.of(new Fallback(start, skipped, missing))
+                : Optional.empty();
+    }
+
+    /** It reads the WAL, because a replay that fails would also lose the blocks that the damaged snapshot still has. */
+    private static boolean hasWal(ObjectStore objects, TimelineBase base, Lsn from, Lsn to) throws IOException {
         // The simulation needs all requests in the caller's thread.
-        Lsn end = new WalArchive(objects, base.timeline(), base.segmentSize(), 1).endFrom(from);
-        return end.isBefore(chosen.end()) ? Optional.empty() : Optional.of(new Fallback(start, skipped, missing));
+        WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize(), 1);
+        try {
+            if (archive.endFrom(from).isBefore(to)) {
+                return false;
+            }
+            archive.read(base, archive.end(base, from).history(), from, to, (at, bytes) -> {});
+            return true;
+        } catch (DamagedWalException | FileNotFoundException e) {
+            return false;
+        }
     }
 
     private static Optional<Manifest> read(SnapshotStore snapshots, String name) throws IOException {
@@ -73,23 +89,5 @@ public record Fallback(Optional<Manifest> start, List<String> skipped, Set<Strin
         } catch (FileNotFoundException | CorruptSnapshotException e) {
             return Optional.empty();
         }
-    }
-
-    /** @param layers the listings so far, by the timeline that owns the objects */
-    private static Set<String> missing(ObjectStore objects, Manifest manifest, Map<TimelineId, Set<String>> layers)
-            throws IOException {
-        Set<String> missing = new HashSet<>();
-        for (StoredObject object : new SnapshotStore(objects, manifest.timeline()).objectsOf(manifest)) {
-            TimelineId owner = PageKeys.timelineOf(object.key());
-            Set<String> stored = layers.get(owner);
-            if (stored == null) {
-                stored = Set.copyOf(objects.list(new SnapshotStore(objects, owner).layers()));
-                layers.put(owner, stored);
-            }
-            if (!stored.contains(object.key())) {
-                missing.add(object.key());
-            }
-        }
-        return missing;
     }
 }

@@ -10,6 +10,7 @@ import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.ReaderHolds;
+import io.spg99.storage.snapshot.ReplacedManifests;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.wal.Lsn;
@@ -88,6 +89,7 @@ final class Leftovers {
             return;
         }
         manifests.forEach(head -> head.objects().forEach(object -> named.add(object.key())));
+        named.addAll(new ReplacedManifests(store).kept(objects.list(store.layers()), listing.names()));
         String newest = listing.names().getLast();
         Set<String> held = new HashSet<>();
         for (String hold : objects.list(store.holds())) {

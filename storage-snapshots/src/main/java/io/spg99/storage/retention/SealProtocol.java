@@ -15,6 +15,7 @@ import io.spg99.storage.snapshot.CorruptSnapshotException;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.thread.Blocking;
@@ -76,8 +77,10 @@ public final class SealProtocol {
     private final WalArchive archive;
     private final SealAttempt marker;
 
-    /** The names of the source's manifests that lack an object, and that an earlier start replaces. */
+    /** The names of the source's manifests that are damaged, and that an earlier start replaces. */
     private final Set<String> incomplete = ConcurrentHashMap.newKeySet();
+
+    private SnapshotDamage.Suspects suspects = SnapshotDamage.Suspects.NONE;
 
     /** This attempt has put the origin. */
     private boolean won;
@@ -106,6 +109,12 @@ public final class SealProtocol {
         this.snapshots = new SnapshotStore(objects, child);
         this.pins = new Pins(objects);
         this.marker = collector.attempt(child, random.nextLong());
+    }
+
+    /** Makes the attempt also look for damage that nobody has marked. */
+    public SealProtocol suspecting(SnapshotDamage.Suspects more) {
+        suspects = more;
+        return this;
     }
 
     /** @throws SealRefusedException if no repetition can succeed */
@@ -216,7 +225,7 @@ public final class SealProtocol {
     }
 
     /**
-     * The replay does not wait for the pin, which takes several round trips. Objects never change, so whatever it reads
+     * The replay does not wait for the pin, which takes several round trips. Blocks never change, so whatever it reads
      * is right, and its result counts only if the pin holds.
      *
      * @return empty if the starting point is gone
@@ -248,16 +257,17 @@ public final class SealProtocol {
         return holds(pin) ? Optional.of(made) : Optional.empty();
     }
 
-    /** If nothing can replace a snapshot that lacks a layer, the new timeline at least gets its other blocks. */
+    /** If nothing can replace a damaged snapshot, the new timeline at least gets its other blocks. */
     private Pins.Outcome pinIfUsable(Manifest start, long attempt) throws IOException {
-        Future<Optional<Fallback>> search = start(() -> Fallback.from(objects, source, start));
+        Future<Optional<Fallback>> search =
+                start(() -> Fallback.from(objects, source, start, new SnapshotDamage(objects, suspects)));
         Pins.Outcome outcome = pins.pin(child, start, attempt);
         Optional<Fallback> fallback = outcome == Pins.Outcome.PINNED ? Blocking.await(search) : Optional.empty();
         if (fallback.isEmpty()) {
             return outcome;
         }
         LOG.warn(
-                "a seal goes back to an earlier snapshot, because an object is missing: timeline={} object={}",
+                "a seal goes back to an earlier snapshot, because an object is missing or damaged: timeline={} object={}",
                 child,
                 Collections.min(fallback.get().missing()));
         incomplete.addAll(fallback.get().skipped());

@@ -5,14 +5,11 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
 /** Makes the new runs of one file, and adds its written and compacted blocks to the new layers. For one use. */
 final class FileRewrite {
-
-    private static final byte[] ZEROS = new byte[Blocks.SIZE];
 
     /** One read of the file takes up to this many written blocks. */
     private static final int BLOCKS_AT_ONCE = 16;
@@ -37,14 +34,14 @@ final class FileRewrite {
                     FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
                 byte[] bytes = new byte[Math.min(BLOCKS_AT_ONCE, file.blocks()) * Blocks.SIZE];
                 for (int at = written.nextSetBit(0); at >= 0; at = written.nextSetBit(next)) {
-                    carryOver(next, at);
+                    carryOver(file.known(), next, at);
                     next = Math.min(written.nextClearBit(at), at + BLOCKS_AT_ONCE);
                     DirectoryChanges.read(channel, at, next - at, file.size(), bytes);
                     add(bytes, next - at);
                 }
             }
         }
-        carryOver(next, file.blocks());
+        carryOver(file.known(), next, file.blocks());
         return runs.finish();
     }
 
@@ -53,7 +50,7 @@ final class FileRewrite {
         byte[] patch = new byte[Blocks.SIZE];
         int next = 0;
         for (int at = file.written().nextSetBit(0); at >= 0; at = file.written().nextSetBit(next)) {
-            carryOver(next, at);
+            carryOver(file.known(), next, at);
             next = at + 1;
             if (patches.take(file.known(), at, patch)) {
                 layers.add(patch, 0, runs);
@@ -61,13 +58,13 @@ final class FileRewrite {
                 runs.add(1, SnapshotFile.ZEROS, 0);
             }
         }
-        carryOver(next, file.blocks());
+        carryOver(file.known(), next, file.blocks());
         return runs.finish();
     }
 
     private void add(byte[] bytes, int count) throws IOException {
         for (int from = 0; from < count * Blocks.SIZE; from += Blocks.SIZE) {
-            if (Arrays.equals(bytes, from, from + Blocks.SIZE, ZEROS, 0, Blocks.SIZE)) {
+            if (LayerFormat.isZeros(bytes, from)) {
                 runs.add(1, SnapshotFile.ZEROS, 0);
             } else {
                 layers.add(bytes, from, runs);
@@ -76,11 +73,11 @@ final class FileRewrite {
     }
 
     /** Appends unchanged blocks. They stay where they are, unless compaction copies them. */
-    private void carryOver(int from, int to) throws IOException {
+    private void carryOver(SnapshotFile file, int from, int to) throws IOException {
         for (Run run : old.of(from, to - from)) {
             int copied = compaction.take(run);
             if (copied > 0) {
-                layers.copy(run.part(run.first(), run.first() + copied), runs);
+                layers.copy(file, run.part(run.first(), run.first() + copied), runs);
             }
             if (copied < run.count()) {
                 runs.add(run.count() - copied, run.layer(), run.position() + copied);

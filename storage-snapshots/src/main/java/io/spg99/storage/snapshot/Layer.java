@@ -46,8 +46,24 @@ public record Layer(String name, int blocks, long bytes, Optional<TimelineId> ow
         return "%012X-%016X".formatted(madeAtMillis & 0xFFFF_FFFF_FFFFL, random);
     }
 
+    /**
+     * Returns the name with half of its random digits replaced by the checksum in the layer's footer. The name then
+     * proves that a replay has made the same layer, even if nothing is left of the object.
+     */
+    static String withChecksum(String name, int checksum) {
+        long random = Long.parseUnsignedLong(name.substring(name.indexOf('-') + 1), 16);
+        return name(madeAtMillis(name), random << Integer.SIZE | Integer.toUnsignedLong(checksum));
+    }
+
+    /** Returns whether another layer of the same timeline has this one's bytes. It is false for an older program's. */
+    boolean isSameAs(Layer other) {
+        return blocks == other.blocks
+                && bytes == other.bytes
+                && name.endsWith(other.name.substring(name.length() - 2 * Integer.BYTES));
+    }
+
     /** When the layer of that name was begun, in milliseconds since 1970; it is a name as {@link #name} makes it. */
-    static long madeAtMillis(String name) {
+    public static long madeAtMillis(String name) {
         return Long.parseLong(name.substring(0, 12), 16);
     }
 

@@ -27,14 +27,22 @@ final class LayerCopy {
     /** The groups that can be decompressed, but whose checksum was lost with the index. */
     private final BitSet plausible = new BitSet();
 
+    private final BitSet absent = new BitSet();
+    private final boolean decompresses;
     private final boolean hasHeader;
-    private final boolean hasIndex;
+    private final Optional<LayerIndex> index;
 
     private byte[] window = new byte[0];
     private long windowStart;
 
     /** Reads the whole copy. */
     LayerCopy(LayerIndex.Source layer, ObjectBytes place) throws IOException {
+        this(layer, place, true);
+    }
+
+    /** @param decompresses false to compare only the checksums, which is faster but finds no absent block */
+    LayerCopy(LayerIndex.Source layer, ObjectBytes place, boolean decompresses) throws IOException {
+        this.decompresses = decompresses;
         this.layer = layer;
         this.place = place;
         this.groups = LayerFormat.groups(layer.blocks());
@@ -45,12 +53,12 @@ final class LayerCopy {
         byte[] tail = layer.bytes() <= window.length
                 ? read(layer.range().offset(), layer.range().length())
                 : place.read(layer.range());
-        Optional<LayerIndex> index = decode(tail);
-        this.hasIndex = index.isPresent();
+        this.index = decode(tail);
         if (index.isPresent()) {
             compareWith(index.get());
         } else {
             findFrames(ByteBuffer.wrap(tail).order(ByteOrder.LITTLE_ENDIAN));
+            verifyByFooter(tail);
         }
     }
 
@@ -70,37 +78,94 @@ final class LayerCopy {
             byte[] stored = stored(group);
             checksums[group] = LayerFormat.crc(stored, 0, stored.length);
             verified.set(group, index.matches(group, stored));
+            if (decompresses && verified.get(group)) {
+                findAbsent(group, stored);
+            }
         }
     }
 
     /** A zstd frame tells its own length, so the groups can be found up to the first one that is damaged. */
     private void findFrames(ByteBuffer entries) throws IOException {
         offsets[0] = LayerFormat.HEADER;
-        for (int group = 0; group < groups; group++) {
-            byte[] bytes = read(offsets[group], LayerFormat.LONGEST_GROUP);
-            if (bytes.length == 0) {
-                return;
+        BitSet withTrailer = new BitSet();
+        int group = 0;
+        for (; group < groups; group++) {
+            Optional<byte[]> found = groupAt(group);
+            if (found.isEmpty()) {
+                break;
             }
-            int length;
-            try {
-                length = groupLength(bytes);
-                if (decompress(group, Arrays.copyOf(bytes, length)).length
-                        != LayerFormat.blocksIn(group, layer.blocks()) * Blocks.SIZE) {
-                    return;
-                }
-            } catch (ZstdException e) {
-                return;
-            }
-            offsets[group + 1] = offsets[group] + length;
+            byte[] stored = found.get();
+            offsets[group + 1] = offsets[group] + stored.length;
+            checksums[group] = LayerFormat.crc(stored, 0, stored.length);
             int entryEnd = (group + 1) * LayerFormat.INDEX_ENTRY;
-            checksums[group] = LayerFormat.crc(bytes, 0, length);
-            boolean matches =
-                    entryEnd <= entries.limit() && entries.getInt(entryEnd - Integer.BYTES) == checksums[group];
+            boolean matches = entryEnd <= entries.limit()
+                    && LayerFormat.agree(checksums[group], entries.getInt(entryEnd - Integer.BYTES));
             (matches ? verified : plausible).set(group);
+            withTrailer.set(group, hasTrailer(group, stored));
+            findAbsent(group, stored);
+        }
+        if (!withTrailer.isEmpty() && !isAnotherLayer(offsets[group])) {
+            verified.or(withTrailer);
         }
     }
 
-    /** Returns the length of the first frame, and of the padding that an earlier repair has added to it. */
+    private Optional<byte[]> groupAt(int group) throws IOException {
+        byte[] bytes = read(offsets[group], LayerFormat.LONGEST_GROUP);
+        try {
+            return Optional.of(bytes)
+                    .filter(some -> some.length > 0)
+                    .map(some -> Arrays.copyOf(some, groupLength(some)))
+                    .filter(stored -> decompress(group, stored).length
+                            == LayerFormat.blocksIn(group, layer.blocks()) * Blocks.SIZE);
+        } catch (ZstdException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static boolean hasTrailer(int group, byte[] stored) {
+        int extra = extra(stored);
+        return extra >= LayerFormat.TRAILER
+                && Arrays.equals(
+                        stored, LayerFormat.stored(group, Arrays.copyOf(stored, stored.length - extra), extra));
+    }
+
+    /** Returns the number of bytes after a group's blocks. */
+    private static int extra(byte[] stored) {
+        return stored.length - (int) Zstd.findFrameCompressedSize(stored);
+    }
+
+    /** Somebody may have put the wrong file under this key. Its trailers are right, but it ends elsewhere. */
+    private boolean isAnotherLayer(long afterGroups) throws IOException {
+        ByteBuffer rest = ByteBuffer.wrap(read(afterGroups, 2 * LayerFormat.LONGEST_GROUP))
+                .order(ByteOrder.LITTLE_ENDIAN);
+        boolean endsEarly = rest.limit() >= LayerFormat.FOOTER
+                && afterGroups + rest.limit() < layer.bytes()
+                && rest.getInt(rest.limit() - Integer.BYTES) == LayerFormat.MAGIC;
+        return endsEarly || !hasHeader || place.read(new ObjectRange(layer.key(), layer.bytes() - 1, 2)).length == 2;
+    }
+
+    /** If only entries of the index are damaged, the checksum in the footer proves the groups that were found. */
+    private void verifyByFooter(byte[] tail) {
+        if (tail.length == layer.range().length()
+                && offsets[groups] == layer.range().offset()) {
+            ByteBuffer mended = ByteBuffer.wrap(tail.clone()).order(ByteOrder.LITTLE_ENDIAN);
+            for (int group = 0; group < groups; group++) {
+                mended.putInt((int) (offsets[group + 1] - offsets[group])).putInt(checksums[group]);
+            }
+            decode(mended.array()).ifPresent(proof -> verified.or(plausible));
+        }
+    }
+
+    /** Lets the index of another copy prove the groups whose checksums this one has lost. */
+    void verifyWith(LayerCopy other) throws IOException {
+        for (int group = 0; group < groups && other.index.isPresent(); group++) {
+            if (isUnproven(group) && other.index.get().matches(group, stored(group))) {
+                verified.set(group);
+            }
+        }
+    }
+
+    /** Returns the length of the first frame and its trailer. */
     private static int groupLength(byte[] bytes) {
         int length = (int) Zstd.findFrameCompressedSize(bytes);
         ByteBuffer rest = ByteBuffer.wrap(bytes, length, bytes.length - length).order(ByteOrder.LITTLE_ENDIAN);
@@ -128,7 +193,7 @@ final class LayerCopy {
         return read(offsets[group], (int) (offsets[group + 1] - offsets[group]));
     }
 
-    /** Returns the blocks of a group that is verified or plausible. */
+    /** Returns the blocks of a verified group. The absent ones are zeros. */
     byte[] blocks(int group) throws IOException {
         byte[] stored = stored(group);
         // A cache may have dropped or replaced a chunk since the group was checked.
@@ -142,22 +207,55 @@ final class LayerCopy {
         return verified.get(group);
     }
 
-    boolean isPlausible(int group) {
-        return plausible.get(group);
+    /** Returns true for a group that can be decompressed, but that no checksum proves. */
+    boolean isUnproven(int group) {
+        return plausible.get(group) && !verified.get(group);
+    }
+
+    /** Returns false if the layer is as a snapshot has stored it. A repair that leaves blocks out pads the last group. */
+    boolean mayBeRebuilt() throws IOException {
+        if (!verified.get(groups - 1)) {
+            return true;
+        }
+        int extra = extra(stored(groups - 1));
+        return extra != 0 && extra != LayerFormat.TRAILER;
+    }
+
+    /** Returns true if the index proves that a group had other blocks than these. */
+    boolean contradicts(int group, byte[] blocks) {
+        byte[] frame = Zstd.compress(blocks, LayerWriter.LEVEL);
+        return index.isPresent()
+                && !index.get().matches(group, frame)
+                && !index.get().matches(group, LayerFormat.stored(group, frame, LayerFormat.TRAILER));
+    }
+
+    /** Returns the positions of the absent blocks in the groups that were found. */
+    BitSet absent() {
+        return absent;
+    }
+
+    private void findAbsent(int group, byte[] stored) {
+        try (Decompressor decompressor = Decompressor.take()) {
+            byte[] blocks = decompressor.group;
+            int size = decompressor.context.decompressByteArray(blocks, 0, blocks.length, stored, 0, stored.length);
+            for (int at = 0; at < size; at += Blocks.SIZE) {
+                absent.set(group * LayerFormat.GROUP + at / Blocks.SIZE, LayerFormat.isZeros(blocks, at));
+            }
+        }
     }
 
     /** Returns the groups that a reader cannot use. */
     BitSet unreadable() {
         BitSet unreadable = new BitSet();
         unreadable.set(0, groups);
-        if (hasIndex) {
+        if (index.isPresent()) {
             unreadable.andNot(verified);
         }
         return unreadable;
     }
 
     Optional<String> problem() {
-        if (!hasIndex) {
+        if (index.isEmpty()) {
             return Optional.of("its index is damaged");
         }
         int damaged = unreadable().cardinality();

@@ -3,6 +3,7 @@ package io.spg99.storage.snapshot;
 import com.github.luben.zstd.Zstd;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
@@ -11,14 +12,20 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  * header   magic u32 "SPGL", version u32, timeline 16 bytes
- * group    {@link #GROUP} blocks (the last one fewer), compressed with zstd as one frame;
- *          a repair may append a skippable frame, so that the layer keeps its length
+ * group    {@link #GROUP} blocks (the last one fewer), compressed with zstd as one frame, and its trailer:
+ *          a skippable frame with the CRC-32C of the group's number u32 and the first frame, and any number of zeros
  * …
  * index    per group: compressed length u32, CRC-32C of the compressed bytes u32
  * footer   blocks u32, groups u32, CRC-32C of header, index and the footer so far u32, magic u32
  * </pre>
  *
  * A manifest has a layer's length and its number of blocks, from which a reader computes where the index begins.
+ *
+ * <p>The trailers prove the groups of a layer that has lost its index. Programs before format 10 wrote none. A repair
+ * lengthens or omits them, so that the layer keeps its length.
+ *
+ * <p>No snapshot stores a block of zeros, because a manifest says that by itself. In a layer, such a block is
+ * <b>absent</b>: a repair has not restored it.
  */
 final class LayerFormat {
 
@@ -35,6 +42,15 @@ final class LayerFormat {
     static final int SKIPPABLE_MAGIC = 0x184D2A50;
 
     static final int SKIPPABLE_HEADER = 8;
+    static final int TRAILER = SKIPPABLE_HEADER + Integer.BYTES;
+
+    /**
+     * The index has these bits of a group's checksum inverted if the group has an absent block. Programs before format
+     * 10 would serve the zeros, and this makes them take the group for damaged.
+     */
+    static final int INCOMPLETE = 0x53424153;
+
+    private static final byte[] ZEROS = new byte[Blocks.SIZE];
 
     /** The most bytes that a stored group can have. */
     static final int LONGEST_GROUP = (int) Zstd.compressBound(GROUP * Blocks.SIZE);
@@ -85,6 +101,30 @@ final class LayerFormat {
                 .putInt((int) crc.getValue())
                 .putInt(MAGIC)
                 .array();
+    }
+
+    /** Returns a group as it is stored, with a skippable frame of {@code extra} bytes if that is not zero. */
+    static byte[] stored(int group, byte[] frame, int extra) {
+        ByteBuffer stored = buffer(frame.length + extra).put(frame);
+        if (extra > 0) {
+            stored.putInt(SKIPPABLE_MAGIC).putInt(extra - SKIPPABLE_HEADER);
+        }
+        if (extra >= TRAILER) {
+            CRC32C crc = new CRC32C();
+            crc.update(buffer(Integer.BYTES).putInt(group).array());
+            crc.update(frame);
+            stored.putInt((int) crc.getValue());
+        }
+        return stored.array();
+    }
+
+    /** Returns whether a group's checksum agrees with its entry in an index. */
+    static boolean agree(int checksum, int entry) {
+        return entry == checksum || entry == (checksum ^ INCOMPLETE);
+    }
+
+    static boolean isZeros(byte[] blocks, int offset) {
+        return Arrays.equals(blocks, offset, offset + Blocks.SIZE, ZEROS, 0, Blocks.SIZE);
     }
 
     static int crc(byte[] bytes, int offset, int length) {

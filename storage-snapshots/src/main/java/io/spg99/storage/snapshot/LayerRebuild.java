@@ -1,7 +1,6 @@
 package io.spg99.storage.snapshot;
 
 import com.github.luben.zstd.Zstd;
-import io.spg99.storage.readthrough.RelationFile;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -16,25 +15,24 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a damaged layer again with the same length, and with each block at its old position. Every manifest, branch
  * and running server that names the layer can then use it. For one thread; methods block.
  *
- * <p>A group comes from a copy that has it, or else from a replay. A block that no manifest needs becomes zeros. A group
- * that is lost gets a wrong checksum, so that reading it still fails.
+ * <p>A block comes from a copy in which a checksum proves it, or else from a replay. Every other block is absent, so
+ * the result is right for any manifest, also for one that the caller does not know.
  */
 public final class LayerRebuild {
 
     /** The first level usually gives the old length. The others make room if a replay has written other bytes. */
     private static final List<Integer> LEVELS = List.of(LayerWriter.LEVEL, 9, 19);
 
-    private static final byte[] LOST = new byte[LayerFormat.SKIPPABLE_HEADER];
-
     /**
-     * @param lost the groups that are still unreadable
-     * @param unchecked how many groups were kept although their checksums are lost
+     * @param lost the groups that still lack a block which one of the users needs
+     * @param unchecked always zero, because no group is kept without a checksum
      */
     public record Result(int lost, int unchecked) {}
 
@@ -44,6 +42,9 @@ public final class LayerRebuild {
     private final List<LayerCopy> copies = new ArrayList<>();
     /** The positions of the blocks that some manifest needs. */
     private final BitSet needed = new BitSet();
+
+    /** The positions of the blocks that no copy has. */
+    private final BitSet uncopied = new BitSet();
 
     private @Nullable ReplayedBlocks replayed;
     private @Nullable LostBases bases;
@@ -58,9 +59,14 @@ public final class LayerRebuild {
         this.groups = LayerFormat.groups(source.blocks());
         copies.add(new LayerCopy(source, ObjectBytes.of(layer.objects())));
         copies.add(new LayerCopy(source, cache));
+        copies.getFirst().verifyWith(copies.getLast());
+        copies.getLast().verifyWith(copies.getFirst());
+        for (int position = 0; position < source.blocks(); position++) {
+            uncopied.set(position, !has(copies.getFirst(), position) && !has(copies.getLast(), position));
+        }
         for (Manifest user : users) {
             for (StoredLayer.Use use : layer.uses(user)) {
-                if (use.run().first() < 0 || !mayBeZeros(use.file())) {
+                if (use.run().first() < 0 || !use.file().isMap()) {
                     needed.set(
                             use.run().position(),
                             use.run().position() + use.run().count());
@@ -69,25 +75,32 @@ public final class LayerRebuild {
         }
     }
 
-    /** PostgreSQL takes zeros in these maps for "not known", and VACUUM fills them again. */
-    private static boolean mayBeZeros(SnapshotFile file) {
-        return RelationFile.parse(file.path())
-                .filter(relation -> relation.fork() == RelationFile.Fork.FREE_SPACE_MAP
-                        || relation.fork() == RelationFile.Fork.VISIBILITY_MAP)
-                .isPresent();
+    private static boolean has(LayerCopy copy, int position) {
+        return copy.isVerified(position / LayerFormat.GROUP) && !copy.absent().get(position);
     }
 
     /** Returns whether no copy has one of the needed blocks. */
     public boolean needsReplay() {
-        return !neededAndLost().isEmpty();
+        return needed.intersects(uncopied);
     }
 
-    private BitSet neededAndLost() {
-        BitSet lost = new BitSet();
-        needed.stream()
-                .filter(position -> copies.stream().noneMatch(copy -> copy.isVerified(position / LayerFormat.GROUP)))
-                .forEach(lost::set);
-        return lost;
+    /** Returns whether the copies have all blocks, also those that only another manifest may need. */
+    public boolean hasAllBlocks() {
+        return uncopied.isEmpty();
+    }
+
+    /** Returns whether the copies have a block that a reader cannot get from the stored layer. */
+    public boolean gainsFromCopies() {
+        return uncopied.cardinality() < unreadableBlocks();
+    }
+
+    private long unreadableBlocks() {
+        LayerCopy stored = copies.getFirst();
+        BitSet damaged = stored.unreadable();
+        return IntStream.range(0, source.blocks())
+                .filter(position -> damaged.get(position / LayerFormat.GROUP)
+                        || stored.absent().get(position))
+                .count();
     }
 
     /**
@@ -98,13 +111,28 @@ public final class LayerRebuild {
     public LostBases lostBases(Manifest original, Path scratch) throws IOException {
         SnapshotStore store = new SnapshotStore(layer.objects(), original.timeline());
         // Only patches are read, and they are never in the base image.
-        bases = new LostBases(layer, neededAndLost(), new SnapshotReader(store, original, scratch), scratch);
+        bases = new LostBases(layer, uncopied, new SnapshotReader(store, original, scratch), scratch);
         return bases;
     }
 
-    /** @param again a snapshot with the same end as {@code original}, which was made without this layer */
+    /**
+     * @param again a snapshot with the same end as {@code original}, which was made without this layer
+     * @throws IOException if the layer's checksums show that the replay has other bytes; it is then not used
+     */
     public void useReplay(Manifest original, SnapshotReader again) throws IOException {
-        replayed = new ReplayedBlocks(layer, original, again);
+        ReplayedBlocks blocks = new ReplayedBlocks(layer, original, again);
+        replayed = blocks;
+        LayerCopy stored = copies.getFirst();
+        BitSet checked = stored.mayBeRebuilt() ? new BitSet() : groupsOf(uncopied);
+        for (int group : checked.stream().filter(blocks::isReproducible).toArray()) {
+            BitSet absent = new BitSet();
+            byte[] content = blocks(group, absent);
+            if (absent.isEmpty() && !stored.isVerified(group) && stored.contradicts(group, content)) {
+                replayed = null;
+                bases = null;
+                throw new IOException("a replay gives other bytes than the layer had");
+            }
+        }
     }
 
     /** Writes the layer to a file. The result is empty if that layer would be no better than the stored one. */
@@ -112,17 +140,17 @@ public final class LayerRebuild {
         Path frames = file.resolveSibling(file.getFileName() + ".frames");
         try {
             for (int level : LEVELS) {
-                BitSet lost = new BitSet();
-                BitSet unchecked = new BitSet();
-                int[] lengths = compress(level, frames, lost, unchecked);
-                if (!lost.isEmpty()
-                        && lost.cardinality() >= copies.getFirst().unreadable().cardinality()) {
+                BitSet absent = new BitSet();
+                int[] lengths = compress(level, frames, absent);
+                BitSet lost =
+                        groupsOf(absent.stream().filter(needed::get).collect(BitSet::new, BitSet::set, BitSet::or));
+                if (!isBetter(absent, lost)) {
                     return Optional.empty();
                 }
                 Optional<int[]> padding = padding(lengths);
                 if (padding.isPresent()) {
-                    assemble(frames, lengths, padding.get(), lost, file);
-                    return Optional.of(new Result(lost.cardinality(), unchecked.cardinality()));
+                    assemble(frames, lengths, padding.get(), groupsOf(absent), file);
+                    return Optional.of(new Result(lost.cardinality(), 0));
                 }
             }
             throw new IOException("the rebuilt blocks do not fit into the layer: object=" + source.key());
@@ -131,14 +159,25 @@ public final class LayerRebuild {
         }
     }
 
+    /** A running server may still have the lost index, so a needed group without a checksum is not overwritten. */
+    private boolean isBetter(BitSet absent, BitSet lostGroups) {
+        return lostGroups.isEmpty()
+                || (absent.cardinality() < unreadableBlocks()
+                        && lostGroups.stream().noneMatch(copies.getFirst()::isUnproven));
+    }
+
+    private static BitSet groupsOf(BitSet positions) {
+        BitSet groups = new BitSet();
+        positions.stream().forEach(position -> groups.set(position / LayerFormat.GROUP));
+        return groups;
+    }
+
     /** Returns the length of each group's frame. */
-    private int[] compress(int level, Path frames, BitSet lost, BitSet unchecked) throws IOException {
+    private int[] compress(int level, Path frames, BitSet absent) throws IOException {
         int[] lengths = new int[groups];
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(frames))) {
             for (int group = 0; group < groups; group++) {
-                Optional<byte[]> blocks = blocks(group, unchecked);
-                lost.set(group, blocks.isEmpty());
-                byte[] frame = blocks.isPresent() ? Zstd.compress(blocks.get(), level) : LOST;
+                byte[] frame = Zstd.compress(blocks(group, absent), level);
                 lengths[group] = frame.length;
                 out.write(frame);
             }
@@ -146,73 +185,71 @@ public final class LayerRebuild {
         return lengths;
     }
 
-    private Optional<byte[]> blocks(int group, BitSet unchecked) throws IOException {
-        for (LayerCopy copy : copies) {
-            if (copy.isVerified(group)) {
-                return Optional.of(copy.blocks(group));
-            }
-        }
-        Optional<byte[]> fromReplay = fromReplay(group);
-        for (LayerCopy copy : copies) {
-            if (fromReplay.isEmpty() && copy.isPlausible(group)) {
-                unchecked.set(group);
-                return Optional.of(copy.blocks(group));
-            }
-        }
-        return fromReplay;
-    }
-
-    private Optional<byte[]> fromReplay(int group) throws IOException {
+    /** Takes each block of a group from the first source that has it, and adds the other positions to {@code absent}. */
+    private byte[] blocks(int group, BitSet absent) throws IOException {
         byte[] blocks = new byte[LayerFormat.blocksIn(group, source.blocks()) * Blocks.SIZE];
+        for (LayerCopy copy : copies) {
+            byte[] copied = copy.isVerified(group) ? copy.blocks(group) : new byte[0];
+            for (int at = 0; at < copied.length; at += Blocks.SIZE) {
+                if (LayerFormat.isZeros(blocks, at)) {
+                    System.arraycopy(copied, at, blocks, at, Blocks.SIZE);
+                }
+            }
+        }
         for (int at = 0; at < blocks.length; at += Blocks.SIZE) {
             int position = group * LayerFormat.GROUP + at / Blocks.SIZE;
-            Optional<byte[]> block = bases == null ? Optional.empty() : bases.at(position);
-            if (block.isEmpty() && replayed != null) {
-                block = replayed.at(position);
-            }
+            Optional<byte[]> block = uncopied.get(position) ? fromReplay(position) : Optional.empty();
             if (block.isPresent()) {
                 System.arraycopy(block.get(), 0, blocks, at, Blocks.SIZE);
-            } else if (needed.get(position)) {
-                return Optional.empty();
             }
+            absent.set(position, LayerFormat.isZeros(blocks, at));
         }
-        return Optional.of(blocks);
+        return blocks;
     }
 
-    /** Returns how many bytes each group needs in addition, so that the layer gets its old length. */
+    private Optional<byte[]> fromReplay(int position) throws IOException {
+        Optional<byte[]> base = bases == null ? Optional.empty() : bases.at(position);
+        return base.isPresent() || replayed == null ? base : replayed.at(position);
+    }
+
+    /** Returns the length of each group's trailer, so that the layer gets its old length. */
     private Optional<int[]> padding(int[] lengths) {
         long left = source.range().offset()
                 - LayerFormat.HEADER
                 - Arrays.stream(lengths).asLongStream().sum();
         int[] padding = new int[groups];
+        int least = LayerFormat.SKIPPABLE_HEADER;
+        if (left >= (long) groups * LayerFormat.TRAILER) {
+            Arrays.fill(padding, LayerFormat.TRAILER);
+            left -= (long) groups * LayerFormat.TRAILER;
+            least = 0;
+        }
         // Padding at the end leaves the earlier groups where the caches expect them.
         for (int group = groups - 1; group >= 0 && left > 0; group--) {
-            long bytes = Math.min(left, LayerFormat.LONGEST_GROUP - lengths[group]);
+            long bytes = Math.min(left, LayerFormat.LONGEST_GROUP - lengths[group] - padding[group]);
             if (bytes < left) {
-                bytes = Math.min(bytes, left - LayerFormat.SKIPPABLE_HEADER);
+                bytes = Math.min(bytes, left - least);
             }
-            padding[group] = bytes < LayerFormat.SKIPPABLE_HEADER ? 0 : (int) bytes;
-            left -= padding[group];
+            if (bytes >= least) {
+                padding[group] += (int) bytes;
+                left -= bytes;
+            }
         }
         return left == 0 ? Optional.of(padding) : Optional.empty();
     }
 
-    private void assemble(Path frames, int[] lengths, int[] padding, BitSet lost, Path file) throws IOException {
+    private void assemble(Path frames, int[] lengths, int[] padding, BitSet incomplete, Path file) throws IOException {
         byte[] header = LayerFormat.header(source.owner().uuid());
         ByteBuffer index = ByteBuffer.allocate(groups * LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
         try (InputStream in = new BufferedInputStream(Files.newInputStream(frames));
                 OutputStream out = new BufferedOutputStream(Files.newOutputStream(file))) {
             out.write(header);
             for (int group = 0; group < groups; group++) {
-                ByteBuffer stored =
-                        ByteBuffer.allocate(lengths[group] + padding[group]).order(ByteOrder.LITTLE_ENDIAN);
-                stored.put(in.readNBytes(lengths[group]));
-                if (padding[group] > 0) {
-                    stored.putInt(LayerFormat.SKIPPABLE_MAGIC).putInt(padding[group] - LayerFormat.SKIPPABLE_HEADER);
-                }
-                int checksum = LayerFormat.crc(stored.array(), 0, stored.capacity());
-                index.putInt(stored.capacity()).putInt(lost.get(group) ? ~checksum : checksum);
-                out.write(stored.array());
+                byte[] stored = LayerFormat.stored(group, in.readNBytes(lengths[group]), padding[group]);
+                int checksum = LayerFormat.crc(stored, 0, stored.length);
+                index.putInt(stored.length)
+                        .putInt(incomplete.get(group) ? checksum ^ LayerFormat.INCOMPLETE : checksum);
+                out.write(stored);
             }
             out.write(index.array());
             out.write(LayerFormat.footer(header, index.array(), source.blocks()));

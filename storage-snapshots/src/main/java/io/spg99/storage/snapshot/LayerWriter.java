@@ -29,6 +29,7 @@ final class LayerWriter implements Closeable {
     private final ByteArrayOutputStream index = new ByteArrayOutputStream();
     private int blocks;
     private long written;
+    private int checksum;
 
     LayerWriter(TimelineId timeline, OutputStream out) throws IOException {
         this.out = out;
@@ -90,8 +91,15 @@ final class LayerWriter implements Closeable {
         }
         byte[] entries = index.toByteArray();
         out.write(entries);
-        out.write(LayerFormat.footer(header, entries, blocks));
+        byte[] footer = LayerFormat.footer(header, entries, blocks);
+        out.write(footer);
+        checksum = ByteBuffer.wrap(footer).order(ByteOrder.LITTLE_ENDIAN).getInt(2 * Integer.BYTES);
         written += entries.length + LayerFormat.FOOTER;
+    }
+
+    /** Returns the checksum in the footer, which depends on every byte of the finished layer. */
+    int checksum() {
+        return checksum;
     }
 
     /** Bytes written. */
@@ -123,11 +131,12 @@ final class LayerWriter implements Closeable {
 
     private void write(List<byte[]> frames) throws IOException {
         for (byte[] frame : frames) {
-            out.write(frame);
-            ByteBuffer entry = ByteBuffer.allocate(LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
-            entry.putInt(frame.length).putInt(LayerFormat.crc(frame, 0, frame.length));
+            byte[] stored = LayerFormat.stored(index.size() / LayerFormat.INDEX_ENTRY, frame, LayerFormat.TRAILER);
+            out.write(stored);
+            ByteBuffer entry = LayerFormat.buffer(LayerFormat.INDEX_ENTRY);
+            entry.putInt(stored.length).putInt(LayerFormat.crc(stored, 0, stored.length));
             index.write(entry.array());
-            written += frame.length;
+            written += stored.length;
         }
     }
 

@@ -6,6 +6,7 @@ import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,8 @@ import java.util.TreeMap;
 
 /**
  * The blocks of a damaged layer that are bases of patches in its oldest manifest. They are older than that snapshot, so
- * the caller offers earlier ones until the checksum in each patch has found its base. For one thread; methods block.
+ * the caller offers earlier ones until the checksum in each patch has found its base. If the patch is lost too, the
+ * base is known only if all earlier snapshots have the same version of the block. For one thread; methods block.
  */
 public final class LostBases {
 
@@ -27,6 +29,12 @@ public final class LostBases {
     private final Map<Integer, Wanted> wanted = new TreeMap<>();
 
     private final BitSet found = new BitSet();
+
+    /** The positions whose patch is lost, and for which the scratch file has the only version so far. */
+    private final BitSet candidates = new BitSet();
+
+    /** The positions whose patch is lost, and whose block has had several versions, or one that cannot be read. */
+    private final BitSet ambiguous = new BitSet();
 
     /**
      * @param lost    the positions that no copy of the layer has
@@ -60,19 +68,22 @@ public final class LostBases {
                 earlier.manifest().hasPatches() ? List.of(earlier.withoutPatches(), earlier) : List.of(earlier);
         try (RandomAccessFile file = new RandomAccessFile(scratch.toFile(), "rw")) {
             for (Map.Entry<Integer, Wanted> one : wanted.entrySet()) {
-                int position = one.getKey();
-                Optional<byte[]> base = find(one.getValue(), versions);
-                if (base.isPresent()) {
-                    file.seek((long) position * Blocks.SIZE);
-                    file.write(base.get());
-                    found.set(position);
-                }
+                search(one.getKey(), one.getValue(), versions, file);
             }
         }
-        wanted.keySet().removeIf(found::get);
+        wanted.keySet().removeIf(position -> found.get(position) || ambiguous.get(position));
     }
 
-    private Optional<byte[]> find(Wanted one, List<SnapshotReader> versions) throws IOException {
+    /** Call it when the state at every checkpoint has been offered, back to a snapshot from before the layer. */
+    public void endSearch() {
+        candidates.andNot(ambiguous);
+        found.or(candidates);
+        wanted.clear();
+    }
+
+    private void search(int position, Wanted one, List<SnapshotReader> versions, RandomAccessFile bases)
+            throws IOException {
+        Optional<byte[]> patch = readIfIntact(original, one.patches(), one.block());
         for (SnapshotReader version : versions) {
             Optional<SnapshotFile> file = version.manifest()
                     .file(PatchFiles.dataPath(one.patches().path()))
@@ -80,27 +91,41 @@ public final class LostBases {
             if (file.isEmpty()) {
                 continue;
             }
-            try {
-                byte[] block = version.block(file.get(), one.block());
-                if (BlockPatch.isFor(original.block(one.patches(), one.block()), 0, block)) {
-                    return Optional.of(block);
-                }
-            } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
-                // Another layer is damaged too, and an older snapshot may not need it.
+            Optional<byte[]> block = readIfIntact(version, file.get(), one.block());
+            if (patch.isEmpty()
+                    && (block.isEmpty()
+                            || (candidates.get(position) && !Arrays.equals(block.get(), read(bases, position))))) {
+                ambiguous.set(position);
+            } else if (block.isPresent() && (patch.isEmpty() || BlockPatch.isFor(patch.get(), 0, block.get()))) {
+                bases.seek((long) position * Blocks.SIZE);
+                bases.write(block.get());
+                (patch.isEmpty() ? candidates : found).set(position);
             }
         }
-        return Optional.empty();
+    }
+
+    private static Optional<byte[]> readIfIntact(SnapshotReader reader, SnapshotFile file, int block)
+            throws IOException {
+        try {
+            return Optional.of(reader.block(file, block));
+        } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static byte[] read(RandomAccessFile bases, int position) throws IOException {
+        byte[] base = new byte[Blocks.SIZE];
+        bases.seek((long) position * Blocks.SIZE);
+        bases.readFully(base);
+        return base;
     }
 
     Optional<byte[]> at(int position) throws IOException {
         if (!found.get(position)) {
             return Optional.empty();
         }
-        byte[] base = new byte[Blocks.SIZE];
         try (RandomAccessFile file = new RandomAccessFile(scratch.toFile(), "r")) {
-            file.seek((long) position * Blocks.SIZE);
-            file.readFully(base);
+            return Optional.of(read(file, position));
         }
-        return Optional.of(base);
     }
 }

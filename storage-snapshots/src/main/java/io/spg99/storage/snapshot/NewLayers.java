@@ -62,9 +62,9 @@ final class NewLayers implements Closeable {
     }
 
     /** Adds the blocks of a run in an old layer, and appends their places to {@code runs}. */
-    void copy(SnapshotFile.Run run, RunList runs) throws IOException {
+    void copy(SnapshotFile file, SnapshotFile.Run run, RunList runs) throws IOException {
         for (int block = run.first(); block < run.end(); block++) {
-            copies.want(run.part(block, block + 1), buffered * Blocks.SIZE);
+            copies.want(file, run.part(block, block + 1), buffered * Blocks.SIZE);
             place(runs);
         }
     }
@@ -102,7 +102,8 @@ final class NewLayers implements Closeable {
         complete.finish();
         complete.close();
         writer = null;
-        Layer layer = new Layer(names.get(), complete.blocks(), complete.length());
+        Layer layer =
+                new Layer(Layer.withChecksum(names.get(), complete.checksum()), complete.blocks(), complete.length());
         store.putLayer(layer, scratch);
         Files.delete(scratch);
         stored.add(layer);

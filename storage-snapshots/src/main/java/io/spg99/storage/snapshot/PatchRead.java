@@ -18,7 +18,7 @@ final class PatchRead {
         this.stored = new byte[all.stream().mapToInt(some -> some.run().count()).sum() * Blocks.SIZE];
         int at = 0;
         for (Patches some : all) {
-            read.want(some.run(), stored, at);
+            read.want(some.file(), some.run(), stored, at);
             at += some.run().count() * Blocks.SIZE;
         }
     }

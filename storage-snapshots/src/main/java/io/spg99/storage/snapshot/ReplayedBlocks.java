@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** The blocks of a damaged layer that a replay of one snapshot gives. For one thread; methods block. */
 final class ReplayedBlocks {
@@ -32,6 +34,17 @@ final class ReplayedBlocks {
                 places.put(run.position() + i, new Place(use.file(), run.first() + i));
             }
         }
+    }
+
+    /**
+     * Returns false for a group in which a replay may rightly have other bytes: the maps hold only hints, and the control
+     * file of an older program has the time of its snapshot.
+     */
+    boolean isReproducible(int group) {
+        return IntStream.range(group * LayerFormat.GROUP, (group + 1) * LayerFormat.GROUP)
+                .mapToObj(places::get)
+                .filter(Objects::nonNull)
+                .noneMatch(place -> place.file().isMap() || place.file().path().equals(DataDirectory.CONTROL));
     }
 
     /** Returns nothing for the base of a patch, because the replay has a later version of that block. */

@@ -16,6 +16,8 @@ import java.util.TreeMap;
  * One read of blocks that are scattered over layers. It asks object storage once for the missing indexes and once for
  * the groups. Each group is decompressed once, and all of them into the same array: recovery wants a few blocks of each
  * of thousands of groups, and new memory for each would add half to the time. For one thread.
+ *
+ * <p>Every reader of a snapshot gets its blocks from here, so this is where an absent block becomes an error.
  */
 final class ScatteredRead {
 
@@ -30,7 +32,18 @@ final class ScatteredRead {
 
     /** {@code count} blocks from number {@code inGroup} on, which belong at byte {@code offset} of {@code into}. */
     @SuppressWarnings("ArrayRecordComponent") // parts are never compared
-    private record Part(int inGroup, int count, byte[] into, int offset) {}
+    private record Part(SnapshotFile file, int inGroup, int count, byte[] into, int offset) {
+
+        /** @param at where the group begins in {@code blocks} */
+        boolean isIn(byte[] blocks, int at) {
+            for (int i = inGroup; i < inGroup + count; i++) {
+                if (LayerFormat.isZeros(blocks, at + i * Blocks.SIZE)) {
+                    return file.isMap();
+                }
+            }
+            return true;
+        }
+    }
 
     /** Wanted groups of one layer that one range covers. */
     private record Stretch(int layer, LayerIndex index, SortedMap<Integer, List<Part>> groups, ObjectRange range) {}
@@ -54,12 +67,12 @@ final class ScatteredRead {
      * @param run    of a layer
      * @param offset of its first byte in the result
      */
-    void want(SnapshotFile.Run run, int offset) {
-        want(run, result, offset);
+    void want(SnapshotFile file, SnapshotFile.Run run, int offset) {
+        want(file, run, result, offset);
     }
 
     /** Does the same for blocks that belong in another array. */
-    void want(SnapshotFile.Run run, byte[] into, int offset) {
+    void want(SnapshotFile file, SnapshotFile.Run run, byte[] into, int offset) {
         int done = 0;
         while (done < run.count()) {
             int position = run.position() + done;
@@ -68,14 +81,14 @@ final class ScatteredRead {
             want(
                     run.layer(),
                     position / LayerFormat.GROUP,
-                    new Part(inGroup, count, into, offset + done * Blocks.SIZE));
+                    new Part(file, inGroup, count, into, offset + done * Blocks.SIZE));
             done += count;
         }
     }
 
     private void want(int layer, int group, Part part) {
         byte[] cached = layers.cachedGroup(layer, group);
-        if (cached != null) {
+        if (cached != null && part.isIn(cached, 0)) {
             copy(cached, part);
             return;
         }
@@ -167,13 +180,28 @@ final class ScatteredRead {
             throws IOException {
         try {
             stretch.index().decompress(context, group, stored, stretch.range().offset(), into, at);
+            requirePresent(stretch, group, into, at);
         } catch (CorruptSnapshotException e) {
             // The damage may be in a cache or on the way, and not in the object.
             try {
                 reread(context, stretch.index(), group, into, at);
+                requirePresent(stretch, group, into, at);
             } catch (CorruptSnapshotException again) {
-                // A repair may have replaced the layer by one with the same blocks and another index.
+                // A repair may have replaced the layer by one with more blocks and another index.
                 reread(context, layers.reloadIndex(stretch.layer()), group, into, at);
+                requirePresent(stretch, group, into, at);
+            }
+        }
+    }
+
+    private static void requirePresent(Stretch stretch, int group, byte[] blocks, int at)
+            throws CorruptSnapshotException {
+        for (Part part : Objects.requireNonNull(stretch.groups().get(group))) {
+            if (!part.isIn(blocks, at)) {
+                throw new CorruptSnapshotException(
+                        stretch.range().key(),
+                        "group=%d lacks a block that a repair has not restored: path=%s"
+                                .formatted(group, part.file().path()));
             }
         }
     }

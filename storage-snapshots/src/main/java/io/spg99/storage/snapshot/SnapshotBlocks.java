@@ -5,6 +5,8 @@ import io.spg99.storage.readthrough.BlockSource;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.UnreadableBlocksException;
 import io.spg99.storage.thread.Blocking;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -19,14 +21,21 @@ public final class SnapshotBlocks implements BlockSource {
 
     private final SnapshotReader snapshot;
     private final Executor blocking;
+    private final boolean isOnlySource;
 
     /** Made when it is first asked for; until it is there only what lies together in a file is known to be together. */
     private final AtomicReference<@Nullable CompletableFuture<LayerContents>> contents = new AtomicReference<>();
 
     /** @param blocking runs reads of object storage and writes of local files */
     public SnapshotBlocks(SnapshotReader snapshot, Executor blocking) {
+        this(snapshot, blocking, false);
+    }
+
+    /** @param isOnlySource no newer snapshot takes over, so a read of a missing object is not worth repeating */
+    public SnapshotBlocks(SnapshotReader snapshot, Executor blocking, boolean isOnlySource) {
         this.snapshot = snapshot;
         this.blocking = blocking;
+        this.isOnlySource = isOnlySource;
     }
 
     @Override
@@ -80,6 +89,10 @@ public final class SnapshotBlocks implements BlockSource {
             return ByteBuffer.wrap(snapshot.read(pieces));
         } catch (CorruptSnapshotException e) {
             throw new UnreadableBlocksException("blocks are damaged: first of them=" + pieces.getFirst(), e);
+        } catch (FileNotFoundException | EOFException e) {
+            throw isOnlySource
+                    ? new UnreadableBlocksException("blocks are missing: first of them=" + pieces.getFirst(), e)
+                    : e;
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.readthrough.RelationFile;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -114,6 +115,14 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
                 && stamp.size() == size
                 && table.isEmpty()
                 && runs.stream().allMatch(run -> run.isIn(IMAGE));
+    }
+
+    /** PostgreSQL takes an empty page of these maps for "not known", so an absent block of theirs is read as one. */
+    boolean isMap() {
+        return RelationFile.parse(path)
+                .filter(relation -> relation.fork() == RelationFile.Fork.FREE_SPACE_MAP
+                        || relation.fork() == RelationFile.Fork.VISIBILITY_MAP)
+                .isPresent();
     }
 
     int blocks() {

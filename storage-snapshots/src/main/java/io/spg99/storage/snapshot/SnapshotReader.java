@@ -165,7 +165,7 @@ public final class SnapshotReader {
             if (blocks.arePatches() && blocks.run().layer() >= 0) {
                 patches.add(new PatchRead.Patches(blocks.file(), blocks.run(), blocks.offset()));
             } else if (blocks.run().layer() >= 0) {
-                scattered.want(blocks.run(), blocks.offset());
+                scattered.want(blocks.file(), blocks.run(), blocks.offset());
             } else if (blocks.run().isIn(SnapshotFile.IMAGE)) {
                 readImage(blocks.file(), blocks.run(), result, blocks.offset());
             }

@@ -166,13 +166,16 @@ public final class SnapshotRetention {
             return needed;
         }
         Set<String> named = needed.objects();
+        ReplacedManifests replaced = new ReplacedManifests(store);
+        named.addAll(replaced.kept(layers, needed.manifests().names()));
         List<Long> snapshotTimes =
                 needed.manifests().readable().stream().map(Head::madeAtMillis).toList();
         List<String> unused = new ArrayList<>(needed.pinned().strayLimits());
         for (String key : layers) {
             String original = TableObject.originalKey(key);
             String name = original.substring(store.layers().length());
-            if (Layer.isName(name) && !named.contains(original) && isAbandoned(name, snapshotTimes, next)) {
+            if (!named.contains(original)
+                    && (replaced.isOne(key) || (Layer.isName(name) && isAbandoned(name, snapshotTimes, next)))) {
                 unused.add(key);
             }
         }

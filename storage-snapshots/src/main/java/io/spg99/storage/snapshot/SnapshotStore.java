@@ -284,7 +284,14 @@ public final class SnapshotStore {
             return;
         }
         String first = Collections.min(required);
-        objects.listAfter(layers(), first.substring(0, first.length() - 1)).forEach(required::remove);
+        List<String> listed = objects.listAfter(layers(), first.substring(0, first.length() - 1));
+        // The manifest would bring back the damaged objects that the repair has done without.
+        if (before.isPresent()
+                && listed.contains(new ReplacedManifests(this).key(name(before.get())))
+                && !objectsOf(read(name(before.get()))).equals(objectsOf(before.get()))) {
+            throw new FileNotFoundException("a repair has replaced the previous snapshot: refused=" + name(manifest));
+        }
+        listed.forEach(required::remove);
         if (!required.isEmpty()) {
             throw new FileNotFoundException("layer was deleted before its snapshot was published: object="
                     + Collections.min(required) + " snapshot=" + name(manifest));

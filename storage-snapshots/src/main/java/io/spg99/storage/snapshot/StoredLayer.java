@@ -13,12 +13,36 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /** A layer in object storage, for a caller that checks it. Methods block. */
 public final class StoredLayer {
 
     /** @param groups those that a reader cannot use */
     public record Fault(String problem, BitSet groups) {}
+
+    /**
+     * What a reader cannot get from the layer.
+     *
+     * @param absent the positions of the blocks that a repair has not restored
+     */
+    public record State(Optional<Fault> fault, BitSet absent) {
+
+        public boolean isComplete() {
+            return fault.isEmpty() && absent.isEmpty();
+        }
+
+        public String problem() {
+            return fault.map(Fault::problem)
+                    .orElse("a repair has not restored %d of its blocks".formatted(absent.cardinality()));
+        }
+
+        private boolean lacks(int position, boolean ofMap) {
+            return (fault.isPresent() && fault.get().groups().get(position / LayerFormat.GROUP))
+                    || (absent.get(position) && !ofMap);
+        }
+    }
 
     /** Blocks of a file that are in this layer. */
     record Use(SnapshotFile file, SnapshotFile.Run run) {}
@@ -39,15 +63,27 @@ public final class StoredLayer {
                 .toList();
     }
 
-    /** Reads a whole object without a manifest. Returns false if it is damaged, or is no layer. */
+    /** Returns the layer with this key, if the manifest names it. */
+    public static Optional<StoredLayer> find(ObjectStore objects, Manifest manifest, String key) {
+        return of(objects, manifest).stream()
+                .filter(layer -> layer.key().equals(key))
+                .findFirst();
+    }
+
+    /** Reads a whole object without a manifest. Returns false if it is damaged, lacks a block, or is no layer. */
     public static boolean isIntact(ObjectStore objects, String key, long bytes) throws IOException {
         return isIntact(ObjectBytes.of(objects), key, bytes);
     }
 
     /** The same for a copy of the object in any place. */
     public static boolean isIntact(ObjectBytes place, String key, long bytes) throws IOException {
+        return absentBlocks(place, key, bytes).filter(BitSet::isEmpty).isPresent();
+    }
+
+    /** Reads a whole object without a manifest. The result is empty if it is damaged, or is no layer. */
+    public static Optional<BitSet> absentBlocks(ObjectBytes place, String key, long bytes) throws IOException {
         if (bytes < LayerFormat.HEADER + LayerFormat.FOOTER) {
-            return false;
+            return Optional.empty();
         }
         byte[] end = place.read(new ObjectRange(key, bytes - LayerFormat.FOOTER, LayerFormat.FOOTER));
         ByteBuffer footer =
@@ -57,12 +93,11 @@ public final class StoredLayer {
                 || blocks <= 0
                 || blocks > LayerFormat.MOST_BLOCKS
                 || LayerFormat.tail(blocks) > bytes - LayerFormat.HEADER) {
-            return false;
+            return Optional.empty();
         }
         TimelineId owner = new TimelineId(key.split("/", -1)[1]);
-        return new LayerCopy(new LayerIndex.Source(key, owner, blocks, bytes), place)
-                .problem()
-                .isEmpty();
+        LayerCopy copy = new LayerCopy(new LayerIndex.Source(key, owner, blocks, bytes), place);
+        return copy.problem().isEmpty() ? Optional.of(copy.absent()) : Optional.empty();
     }
 
     public String key() {
@@ -73,6 +108,19 @@ public final class StoredLayer {
         return source.owner();
     }
 
+    public int blocks() {
+        return source.blocks();
+    }
+
+    /** Returns whether the names and lengths of both layers prove that they were stored with the same bytes. */
+    public boolean isSameAs(StoredLayer other) {
+        return owner().equals(other.owner()) && entry().isSameAs(other.entry());
+    }
+
+    private Layer entry() {
+        return new Layer(key().substring(key().lastIndexOf('/') + 1), source.blocks(), source.bytes());
+    }
+
     LayerIndex.Source source() {
         return source;
     }
@@ -81,33 +129,48 @@ public final class StoredLayer {
         return objects;
     }
 
-    /** @param whole false to find only a layer that is missing or too short */
+    /** Like {@link #state}, but it leaves out the absent blocks. */
     public Optional<Fault> check(boolean whole) throws IOException {
+        return state(whole).fault();
+    }
+
+    /** @param whole false to find only a layer that is missing or too short */
+    public State state(boolean whole) throws IOException {
         Optional<String> absence = ObjectFormats.absence(objects, key(), source.bytes());
-        if (absence.isPresent()) {
+        if (absence.isPresent() || !whole) {
             BitSet all = new BitSet();
             all.set(0, LayerFormat.groups(source.blocks()));
-            return Optional.of(new Fault(absence.get(), all));
-        }
-        if (!whole) {
-            return Optional.empty();
+            return new State(absence.map(problem -> new Fault(problem, all)), new BitSet());
         }
         LayerCopy copy = new LayerCopy(source, ObjectBytes.of(objects));
-        return copy.problem().map(problem -> new Fault(problem, copy.unreadable()));
+        return new State(copy.problem().map(problem -> new Fault(problem, copy.unreadable())), copy.absent());
     }
 
     /** Returns the paths of the manifest's files that have blocks in these groups, or may have. */
     public List<String> filesIn(BitSet groups, Manifest manifest) throws IOException {
-        return uses(manifest).stream()
-                .filter(use -> {
-                    int next = groups.nextSetBit(use.run().position() / LayerFormat.GROUP);
-                    return next >= 0
-                            && next * LayerFormat.GROUP
-                                    < use.run().position() + use.run().count();
-                })
-                .map(use -> PatchFiles.dataPath(use.file().path()))
-                .distinct()
-                .toList();
+        return List.copyOf(lostBlocks(new State(Optional.of(new Fault("", groups)), new BitSet()), manifest)
+                .keySet());
+    }
+
+    /** Returns the blocks that a reader of the manifest cannot get from this layer, by the path of their file. */
+    public SortedMap<String, BitSet> lostBlocks(State state, Manifest manifest) throws IOException {
+        SortedMap<String, BitSet> lost = new TreeMap<>();
+        for (Use use : state.isComplete() ? List.<Use>of() : uses(manifest)) {
+            SnapshotFile.Run run = use.run();
+            boolean ofMap = use.file().isMap();
+            for (int i = 0; i < run.count(); i++) {
+                if (state.lacks(run.position() + i, ofMap)) {
+                    BitSet blocks =
+                            lost.computeIfAbsent(PatchFiles.dataPath(use.file().path()), path -> new BitSet());
+                    if (run.first() < 0) {
+                        blocks.set(0, use.file().blocks());
+                        break;
+                    }
+                    blocks.set(run.first() + i);
+                }
+            }
+        }
+        return lost;
     }
 
     /** If the run table of a file cannot be read, the result says that the file uses the whole layer, from block -1. */

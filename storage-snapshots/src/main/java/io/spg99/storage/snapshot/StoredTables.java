@@ -4,11 +4,13 @@ import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
 import java.util.Arrays;
-import java.util.Comparator;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** An object of run tables, as one manifest uses it, for a caller that checks or rebuilds it. Methods block. */
 public final class StoredTables {
@@ -52,6 +54,13 @@ public final class StoredTables {
                 .stream()
                 .map(files -> new StoredTables(store, manifest, files))
                 .toList();
+    }
+
+    /** Returns the object with this key, if the manifest names it. */
+    public static Optional<StoredTables> find(ObjectStore objects, Manifest manifest, String key) {
+        return of(objects, manifest).stream()
+                .filter(tables -> tables.key.equals(key))
+                .findFirst();
     }
 
     public String key() {
@@ -99,26 +108,79 @@ public final class StoredTables {
      * or a replay. A table that none of them has stays damaged.
      */
     public byte[] rebuild(ObjectBytes cache, Replay replay) throws IOException {
-        ObjectBytes bucket = ObjectBytes.of(store.objects());
-        List<byte[]> copies = List.of(read(bucket, key), read(bucket, TableObject.copyKey(key)), read(cache, key));
-        // A branch may need tables that this manifest does not name, so the best copy is the base.
-        byte[] content = copies.stream()
-                .max(Comparator.comparingLong(copy ->
-                        files.stream().filter(file -> hasTable(copy, file)).count()))
-                .orElseThrow()
-                .clone();
-        System.arraycopy(HEADER, 0, content, 0, HEADER.length);
-        for (SnapshotFile file : files) {
-            StoredTable table = file.table().orElseThrow();
-            Optional<byte[]> intact = copies.stream()
-                    .filter(copy -> hasTable(copy, file))
-                    .findFirst()
-                    .map(copy -> Arrays.copyOfRange(copy, table.offset(), table.offset() + table.length()));
-            if (intact.isEmpty()) {
-                intact = RunTableRebuild.find(store, manifest, file, replay.run());
-            }
-            intact.ifPresent(found -> System.arraycopy(found, 0, content, table.offset(), found.length));
+        byte[] content = merge(key, List.of(this), List.of(cache));
+        if (!areIn(content)) {
+            fillIn(content, replay.run());
         }
         return content;
+    }
+
+    /**
+     * Returns the stored content of an object or of its copy, in which each damaged table is replaced if the other of the
+     * two or one of the places has it. It keeps all other bytes, because an unknown manifest may need them.
+     *
+     * @param users the same object as several manifests use it
+     */
+    public static byte[] merge(String which, List<StoredTables> users, List<ObjectBytes> places) throws IOException {
+        StoredTables any = users.getFirst();
+        List<String> keys = List.of(which, which.equals(any.key) ? TableObject.copyKey(any.key) : any.key);
+        byte[] content = new byte[any.bytes];
+        int filled = 0;
+        for (ObjectBytes place : Stream.concat(Stream.of(ObjectBytes.of(any.store.objects())), places.stream())
+                .toList()) {
+            for (String key : keys) {
+                byte[] copy = place.read(new ObjectRange(key, 0, any.bytes));
+                if (copy.length > filled) {
+                    System.arraycopy(copy, filled, content, filled, copy.length - filled);
+                    filled = copy.length;
+                }
+                byte[] whole = Arrays.copyOf(copy, any.bytes);
+                users.forEach(user -> user.takeTables(whole, content));
+            }
+        }
+        System.arraycopy(HEADER, 0, content, 0, HEADER.length);
+        return content;
+    }
+
+    private void takeTables(byte[] copy, byte[] content) {
+        for (SnapshotFile file : files) {
+            StoredTable table = file.table().orElseThrow();
+            if (hasTable(copy, file)) {
+                System.arraycopy(copy, table.offset(), content, table.offset(), table.length());
+            }
+        }
+    }
+
+    /**
+     * Adds the tables that the content lacks, as far as a replay gives them. The manifest's checksums prove each one.
+     *
+     * @param again a snapshot that was made without this object
+     */
+    public void fillIn(byte[] content, SnapshotReader again) throws IOException {
+        for (SnapshotFile file : files) {
+            if (!hasTable(content, file)) {
+                int offset = file.table().orElseThrow().offset();
+                RunTableRebuild.find(store, manifest, file, again)
+                        .ifPresent(found -> System.arraycopy(found, 0, content, offset, found.length));
+            }
+        }
+    }
+
+    /** Returns true if the content has a table that the stored object, or its copy, lacks. */
+    public boolean gainsFrom(byte[] content, String which) throws IOException {
+        byte[] stored = read(ObjectBytes.of(store.objects()), which);
+        return files.stream().anyMatch(file -> hasTable(content, file) && !hasTable(stored, file));
+    }
+
+    /** Returns whether the other object has the same length, and one of the same tables at the same place. */
+    public boolean resembles(StoredTables other) {
+        return bytes == other.bytes && !Collections.disjoint(checksums(), other.checksums());
+    }
+
+    private Set<List<Integer>> checksums() {
+        return files.stream()
+                .map(file -> file.table().orElseThrow())
+                .map(table -> List.of(table.offset(), table.checksum()))
+                .collect(Collectors.toSet());
     }
 }

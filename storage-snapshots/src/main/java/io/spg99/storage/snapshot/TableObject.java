@@ -24,7 +24,7 @@ public record TableObject(String name, int bytes, Optional<TimelineId> owner) {
 
     /** Returns the key of the object that decides whether this one is kept: its original, or else itself. */
     public static String originalKey(String key) {
-        return key.endsWith(COPY) ? key.substring(0, key.length() - COPY.length()) : key;
+        return key.endsWith(COPY) || DamageMarks.isOne(key) ? key.substring(0, key.lastIndexOf('.')) : key;
     }
 
     public TableObject {

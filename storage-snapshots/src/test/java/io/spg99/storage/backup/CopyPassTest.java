@@ -13,8 +13,8 @@ import io.spg99.storage.backup.FakePlatform.Database;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.HistoryChecker;
-import io.spg99.storage.snapshot.LayerTest;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SampleObjects;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -304,12 +304,13 @@ class CopyPassTest {
     void givenAReplacedObject_thenADamagedCopyIsReplacedAndAnIntactOneStays() throws IOException {
         String manifest =
                 platform.bucket.list(platform.snapshots("shop").manifests()).getFirst();
-        String layer = "timelines/0123456789abcdef0123456789abcdef/layers/000000000001-0000000000000001";
+        TimelineId other = new TimelineId("0123456789abcdef0123456789abcdef");
+        String name = "000000000001-0000000000000001";
+        String layer = TimelineCopy.prefix(other) + "layers/" + name;
         String history = TimelineCopy.prefix(PLATFORM) + "wal/00000002.history";
-        byte[] golden = HexFormat.of().parseHex(LayerTest.GOLDEN);
-        platform.bucket.putIfAbsent(layer, golden);
+        SampleObjects.putLayer(platform.bucket, other, name);
         copy.putIfAbsent("backup/platform/" + PLATFORM, new byte[0]);
-        copy.putIfAbsent(layer, golden);
+        SampleObjects.putLayer(copy, other, name);
         passAndCheck(copy);
         platform.write("shop");
         platform.bucket.overwrite(history, "garbage".getBytes(US_ASCII));

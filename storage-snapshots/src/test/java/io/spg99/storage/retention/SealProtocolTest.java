@@ -276,7 +276,7 @@ class SealProtocolTest {
     /** Publishes a snapshot of the source at the start of a segment, with a layer of its own. Returns that layer's key. */
     private String snapshotOfSource(int segment) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, SOURCE.timeline());
-        objects.putIfAbsent(segmentKey(segment - 1), new byte[0]);
+        objects.putIfAbsent(segmentKey(segment - 1), new byte[SEGMENT]);
         objects.putIfAbsent(store.layers() + layerName(segment), new byte[1000]);
         Lsn end = new Lsn((long) segment * SEGMENT);
         List<Layer> layers = List.of(new Layer(layerName(segment), 1, 1000));
@@ -319,6 +319,17 @@ class SealProtocolTest {
         snapshotOfSource(3);
         objects.delete(snapshotOfSource(4));
         objects.delete(segmentKey(3));
+
+        assertEquals(4, segmentOfStart());
+    }
+
+    @Test
+    void givenAMissingLayerAndDamageInTheEarlierWal_whenSealed_thenTheNewestSnapshotIsStillUsed() throws Exception {
+        snapshotOfSource(2);
+        snapshotOfSource(3);
+        objects.delete(snapshotOfSource(4));
+        objects.delete(segmentKey(3));
+        objects.putIfAbsent(segmentKey(3), new byte[SEGMENT / 2]);
 
         assertEquals(4, segmentOfStart());
     }

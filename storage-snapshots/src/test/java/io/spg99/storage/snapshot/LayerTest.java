@@ -16,10 +16,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-public class LayerTest {
+class LayerTest {
 
     /** Written by version 1: ten blocks, each filled with its number. */
-    public static final String GOLDEN =
+    private static final String GOLDEN =
             "5350474c010000000123456789abcdef0123456789abcdef28b52ffd6000fffd00004800000102030405060708140030"
                     + "fc2ffc7ffccff85ff8fff89ff1bfd87f2c28b52ffd60003f750000180808090200fc0f7ab1ff3dc00229000000e1fb8f"
                     + "3c180000007730637b0a0000000200000006f8344e5350474c";

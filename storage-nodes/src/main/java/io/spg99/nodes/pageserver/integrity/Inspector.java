@@ -10,6 +10,8 @@ import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.DamageMarks;
+import io.spg99.storage.snapshot.SnapshotStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
@@ -17,7 +19,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +35,6 @@ import org.slf4j.LoggerFactory;
 public final class Inspector {
 
     private static final Logger LOG = LoggerFactory.getLogger(Inspector.class);
-
-    /** One repair can make the next possible, as that of a run table does for a layer. */
-    private static final int MOST_ROUNDS = 4;
 
     /**
      * @param scrubRate the bytes that a scrub reads in a second
@@ -78,6 +77,7 @@ public final class Inspector {
         Verifier verifier = new Verifier(metered, owner, timelines, true, pace.settling());
         if (mode != Inspection.Mode.REPAIR) {
             List<Damage> damage = verifier.verify();
+            updateMarks(timelines, damage, verifier::isComplete);
             return IntegrityReport.of(verifier.objects(), metered.bytes(), damage, List.of());
         }
         repairing.lock();
@@ -85,9 +85,11 @@ public final class Inspector {
             FileTree.delete(directory);
             Files.createDirectories(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-            List<Damage> repaired = new ArrayList<>();
-            List<Damage> left = withRelations(
-                    repair(verifier, repaired), timelines.getFirst().base());
+            Repair.Result result = new Repair(verifier.includingBranches(), tools(), timelines).run();
+            updateMarks(timelines, result.left(), key -> true);
+            List<Damage> repaired = result.repaired();
+            List<Damage> left =
+                    withRelations(result.left(), timelines.getFirst().base());
             repaired.forEach(damage -> LOG.warn(
                     "repaired an object: database={} object={} problem={} remedy={}",
                     owner.databaseId(),
@@ -104,48 +106,46 @@ public final class Inspector {
         }
     }
 
-    /** Returns the damage that is left. */
-    private List<Damage> repair(Verifier verifier, List<Damage> repaired) throws IOException {
-        RepairTools tools = new RepairTools(
+    private RepairTools tools() {
+        return new RepairTools(
                 bucket,
                 cache.isPresent() ? cache.get() : bucket,
                 cache.isPresent() ? cache.get()::readCachedOnly : range -> new byte[0],
                 uploader,
                 new SnapshotReplays(bucket, postgres, directory.resolve("replayed")),
-                directory);
-        Map<String, Damage> tried = new LinkedHashMap<>();
-        List<Finding> findings = verifier.find();
-        boolean progress = true;
-        for (int round = 0; round < MOST_ROUNDS && progress && !findings.isEmpty(); round++) {
-            for (Finding finding : findings) {
-                tried.put(finding.damage().object(), finding.damage().withRemedy(attempt(finding.remedy(), tools)));
-            }
-            findings = verifier.find();
-            Set<String> left =
-                    findings.stream().map(finding -> finding.damage().object()).collect(Collectors.toSet());
-            tried.values().stream()
-                    .filter(damage -> !left.contains(damage.object()))
-                    .forEach(repaired::add);
-            progress = tried.keySet().retainAll(left);
-        }
-        for (Finding.Remedy improvement : verifier.improvements()) {
-            improvement.apply(tools);
-        }
-        return findings.stream()
-                .map(Finding::damage)
-                .map(damage -> damage.withRemedy(
-                        tried.getOrDefault(damage.object(), damage).remedy()))
-                .toList();
+                directory,
+                new ArrayList<>());
     }
 
-    /** One object that cannot be repaired must not keep the others from it. */
-    private static String attempt(Finding.Remedy remedy, RepairTools tools) throws InterruptedIOException {
+    /**
+     * Tells later seals what has been found. A bucket that refuses writes must not cost the report.
+     *
+     * @param isFineForBranches is asked for the marked objects that have no damage for this database
+     */
+    private void updateMarks(List<StoredTimeline> timelines, List<Damage> damage, Predicate<String> isFineForBranches)
+            throws InterruptedIOException {
+        Set<String> damaged = damage.stream()
+                .filter(Damage::concernsBlocks)
+                .map(Damage::object)
+                .collect(Collectors.toSet());
         try {
-            return remedy.apply(tools);
+            for (String key : damaged) {
+                DamageMarks.put(bucket, key);
+            }
+            for (StoredTimeline timeline : timelines) {
+                for (String key : DamageMarks.in(bucket.list(new SnapshotStore(bucket, timeline.id()).layers()))) {
+                    if (!damaged.contains(key) && isFineForBranches.test(key)) {
+                        DamageMarks.remove(bucket, key);
+                    }
+                }
+            }
         } catch (InterruptedIOException e) {
             throw e;
         } catch (IOException e) {
-            return "not rebuilt: " + e.getMessage();
+            LOG.warn(
+                    "cannot mark damaged layers: timeline={} reason={}",
+                    timelines.getFirst().id(),
+                    e.getMessage());
         }
     }
 

@@ -4,20 +4,19 @@ import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.Damage.Effect;
 import io.spg99.storage.integrity.Damage.Kind;
 import io.spg99.storage.integrity.StoredTimeline;
-import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.snapshot.DamageMarks;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
+import io.spg99.storage.snapshot.ObjectUser;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.StoredLayer;
 import io.spg99.storage.snapshot.StoredTables;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.thread.Parallel;
-import java.io.FileNotFoundException;
+import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -29,21 +28,17 @@ import java.util.Set;
 /** Checks the layers and run tables that the manifests of a database name, each of them once. */
 final class LayerCheck {
 
-    /** The oldest manifest of a timeline that names an object. Later ones use no more of it. */
-    record User(StoredTimeline timeline, String manifest) {
-
-        Manifest read(ObjectStore objects) throws IOException {
-            return new SnapshotStore(objects, timeline.id()).read(manifest);
-        }
-    }
-
     private final Pass pass;
     private final List<StoredTimeline> timelines;
-    private final Map<String, List<User>> users = new HashMap<>();
-    /** The manifests that name an object first. */
-    private final Set<User> firsts = new LinkedHashSet<>();
+    private final Map<String, Set<ObjectUser>> users = new HashMap<>();
 
-    private Optional<User> newest = Optional.empty();
+    /** The manifests that name an object first. */
+    private final Set<ObjectUser> firsts = new LinkedHashSet<>();
+
+    /** A marked layer is read even by a pass that reads no others. */
+    private final Set<String> marked = new HashSet<>();
+
+    private Optional<ObjectUser> newest = Optional.empty();
 
     /** @param timelines the current one first */
     LayerCheck(Pass pass, List<StoredTimeline> timelines) {
@@ -52,31 +47,38 @@ final class LayerCheck {
     }
 
     void add(StoredTimeline timeline, List<ManifestHeads.Head> manifests) {
-        Set<String> named = new HashSet<>();
-        for (ManifestHeads.Head head : manifests) {
-            User user = new User(timeline, head.name());
-            for (StoredObject object : head.objects()) {
-                if (named.add(object.key())) {
-                    users.computeIfAbsent(object.key(), key -> new ArrayList<>())
-                            .add(user);
-                    firsts.add(user);
-                }
-            }
-            if (timeline.id().equals(timelines.getFirst().id())) {
-                newest = Optional.of(user);
-            }
+        ObjectUser.in(timeline.id(), manifests).forEach(this::add);
+        if (timeline.id().equals(timelines.getFirst().id()) && !manifests.isEmpty()) {
+            newest = Optional.of(
+                    new ObjectUser(timeline.id(), manifests.getLast().name()));
         }
     }
 
+    /** Adds what branches need of a timeline's objects, because only a repair of this database can replay those. */
+    void addBranchesOf(StoredTimeline timeline) throws IOException {
+        ObjectUser.ofObjectsOf(pass.bucket(), timeline.id()).forEach((key, all) -> all.forEach(user -> add(key, user)));
+    }
+
+    private void add(String key, ObjectUser user) {
+        users.computeIfAbsent(key, first -> new LinkedHashSet<>()).add(user);
+        firsts.add(user);
+    }
+
     void run() throws IOException {
-        for (User user : firsts) {
-            Optional<Manifest> manifest = read(user);
+        if (!pass.readsAll()) {
+            for (TimelineId owner :
+                    users.keySet().stream().map(PageKeys::timelineOf).distinct().toList()) {
+                marked.addAll(DamageMarks.in(pass.bucket().list(new SnapshotStore(pass.bucket(), owner).layers())));
+            }
+        }
+        for (ObjectUser user : firsts) {
+            Optional<Manifest> manifest = user.read(pass.bucket());
             if (manifest.isEmpty()) {
                 continue;
             }
             for (StoredTables tables : StoredTables.of(pass.bucket(), manifest.get())) {
                 if (usersOf(tables.key()).contains(user)) {
-                    check(tables);
+                    check(tables, user);
                 }
             }
             // A layer is read in parts of some megabytes, so only the short checks run at once.
@@ -85,104 +87,113 @@ final class LayerCheck {
         }
     }
 
-    private List<User> usersOf(String key) {
-        return users.getOrDefault(key, List.of());
+    private Set<ObjectUser> usersOf(String key) {
+        return users.getOrDefault(key, Set.of());
     }
 
-    /** A collector may have deleted the manifest since it was listed. */
-    private Optional<Manifest> read(User user) throws IOException {
-        try {
-            return Optional.of(user.read(pass.bucket()));
-        } catch (FileNotFoundException e) {
-            return Optional.empty();
-        }
+    private boolean isOwn(ObjectUser user) {
+        return timelines.stream().anyMatch(timeline -> timeline.id().equals(user.timeline()));
     }
 
     private Optional<Manifest> readNewest() throws IOException {
-        return newest.isPresent() ? read(newest.get()) : Optional.empty();
+        return newest.isPresent() ? newest.get().read(pass.bucket()) : Optional.empty();
     }
 
     private String check(StoredLayer layer) throws IOException {
         String key = layer.key();
-        if (!pass.isUnread(key)) {
+        if (!users.containsKey(key) || !pass.isUnread(key)) {
             return key;
         }
-        Optional<StoredLayer.Fault> fault = layer.check(pass.readsAll());
-        if (fault.isEmpty()) {
+        StoredLayer.State state = layer.state(pass.readsAll() || marked.contains(key));
+        if (state.isComplete()) {
             pass.markIntact(key);
             return key;
         }
-        BitSet groups = fault.get().groups();
-        List<String> files = filesIn(layer, groups, readNewest());
-        Effect effect = files.isEmpty() ? Effect.NONE : Effect.DATA;
-        for (User user : usersOf(key)) {
-            if (effect == Effect.NONE && !filesIn(layer, groups, read(user)).isEmpty()) {
-                effect = Effect.HISTORY;
+        List<String> files = filesIn(layer, state, readNewest());
+        List<ObjectUser> affected = new ArrayList<>();
+        for (ObjectUser user : usersOf(key)) {
+            if (!filesIn(layer, state, user.read(pass.bucket())).isEmpty()) {
+                affected.add(user);
             }
         }
-        pass.report(
-                Damage.of(key, Kind.LAYER, fault.get().problem(), effect).withFiles(files),
-                tools -> new LayerRepair(tools, layer, usersOf(key)).run());
+        if (state.fault().isPresent() || !files.isEmpty() || !affected.isEmpty()) {
+            pass.report(
+                    damage(key, Kind.LAYER, state.problem(), files, affected),
+                    tools -> new LayerRepair(tools, timelines, layer, allUsers(key)).run());
+        }
         return key;
     }
 
-    private static List<String> filesIn(StoredLayer layer, BitSet groups, Optional<Manifest> manifest)
+    /**
+     * @param files those that the newest snapshot cannot read
+     * @param affected the users that need a damaged part
+     */
+    private Damage damage(String key, Kind kind, String problem, List<String> files, List<ObjectUser> affected) {
+        if (!files.isEmpty()) {
+            return Damage.of(key, kind, problem, Effect.DATA).withFiles(files);
+        }
+        return affected.stream().anyMatch(this::isOwn)
+                ? Damage.of(key, kind, problem, Effect.HISTORY)
+                : Damage.of(
+                        key,
+                        kind,
+                        affected.isEmpty() ? problem : problem + ", which only branches notice",
+                        Effect.NONE);
+    }
+
+    /** The repair of a branch must also respect what its parent and the other branches need. */
+    private List<Manifest> allUsers(String key) throws IOException {
+        Set<ObjectUser> all = new LinkedHashSet<>(usersOf(key));
+        all.addAll(
+                ObjectUser.ofObjectsOf(pass.bucket(), PageKeys.timelineOf(key)).getOrDefault(key, List.of()));
+        newest.ifPresent(all::add);
+        return ObjectUser.read(pass.bucket(), all);
+    }
+
+    private static List<String> filesIn(StoredLayer layer, StoredLayer.State state, Optional<Manifest> manifest)
             throws IOException {
-        return manifest.isPresent() ? layer.filesIn(groups, manifest.get()) : List.of();
+        return manifest.isPresent()
+                ? List.copyOf(layer.lostBlocks(state, manifest.get()).keySet())
+                : List.of();
     }
 
     /** Each timeline checks the tables that it uses, because it may use other ones than the owner. */
-    private void check(StoredTables tables) throws IOException {
+    private void check(StoredTables tables, ObjectUser user) throws IOException {
         String key = tables.key();
         String copy = TableObject.copyKey(key);
         pass.count(key);
         Optional<StoredTables.Fault> fault = tables.check(key);
         if (fault.isPresent()) {
-            List<String> files = currentFilesOf(key);
-            Effect effect =
-                    !files.isEmpty() ? Effect.DATA : fault.get().files().isEmpty() ? Effect.NONE : Effect.HISTORY;
+            List<ObjectUser> affected = fault.get().files().isEmpty() ? List.of() : List.of(user);
             pass.report(
-                    Damage.of(key, Kind.RUN_TABLES, fault.get().problem(), effect)
-                            .withFiles(files),
+                    damage(key, Kind.RUN_TABLES, fault.get().problem(), currentFilesOf(key), affected),
                     tools -> rebuild(tools, tables));
         } else if (pass.bucket().exists(copy)) {
             pass.count(copy);
             tables.check(copy)
-                    .ifPresent(damaged -> pass.report(
-                            Damage.of(copy, Kind.RUN_TABLES, damaged.problem(), Effect.NONE),
-                            tools -> tools.restore(copy, key)));
+                    .ifPresent(damaged ->
+                            pass.report(Damage.of(copy, Kind.RUN_TABLES, damaged.problem(), Effect.NONE), tools -> {
+                                tools.replace(copy, StoredTables.merge(copy, List.of(tables), List.of()));
+                                return "restored from " + key;
+                            }));
         } else {
             pass.improve(tools -> tools.restore(copy, key));
         }
     }
 
     private List<String> currentFilesOf(String key) throws IOException {
-        List<String> files = new ArrayList<>();
-        for (StoredTables tables : readNewest()
-                .map(manifest -> StoredTables.of(pass.bucket(), manifest))
-                .orElse(List.of())) {
-            if (tables.key().equals(key)) {
-                tables.check(key).ifPresent(fault -> files.addAll(fault.files()));
-            }
-        }
-        return files;
+        Optional<StoredTables> tables =
+                readNewest().flatMap(manifest -> StoredTables.find(pass.bucket(), manifest, key));
+        return tables.isPresent()
+                ? tables.get().check(key).map(StoredTables.Fault::files).orElse(List.of())
+                : List.of();
     }
 
-    /** Only the timeline that wrote the object can replay it. */
     private String rebuild(RepairTools tools, StoredTables tables) throws IOException {
-        List<User> all = usersOf(tables.key());
-        User owner = all.stream()
-                .filter(user -> user.timeline().id().equals(PageKeys.timelineOf(tables.key())))
-                .findFirst()
-                .orElse(all.getLast());
-        byte[] content = tables.rebuild(
-                tools.cache(),
-                () -> tools.replays().of(owner.timeline(), owner.manifest()).reader());
-        tools.replace(tables.key(), content);
-        if (tables.check(tables.key()).isPresent()) {
-            return "no copy has the damaged run tables, and a replay gave other ones";
+        List<StoredTables> all = new ArrayList<>(List.of(tables));
+        for (Manifest user : allUsers(tables.key())) {
+            StoredTables.find(pass.bucket(), user, tables.key()).ifPresent(all::add);
         }
-        tools.replace(TableObject.copyKey(tables.key()), content);
-        return "rebuilt from its copy, the cache, or an older snapshot and the WAL";
+        return new TablesRepair(tools, timelines, all).run(tables.key());
     }
 }

@@ -1,34 +1,26 @@
 package io.spg99.nodes.pageserver.integrity;
 
+import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.snapshot.LayerRebuild;
 import io.spg99.storage.snapshot.LostBases;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.SnapshotReader;
-import io.spg99.storage.snapshot.SnapshotRetention;
-import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.StoredLayer;
 import io.spg99.storage.wal.Lsn;
-import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
- * Gathers what a {@link LayerRebuild} needs, and stores its result.
+ * Stores a damaged layer again: whole if a replay makes the same layer, and otherwise with the blocks that a
+ * {@link LayerRebuild} finds.
  *
- * @param users those among the timelines of the database that is being repaired
+ * @param timelines those of the database that is being repaired
  */
-record LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> users) {
+record LayerRepair(RepairTools tools, List<StoredTimeline> timelines, StoredLayer layer, List<Manifest> users) {
 
     String run() throws IOException {
         try {
@@ -43,96 +35,63 @@ record LayerRepair(RepairTools tools, StoredLayer layer, List<LayerCheck.User> u
     }
 
     private String rebuild() throws IOException {
-        LayerRebuild rebuild = new LayerRebuild(layer, tools.cache(), allUsers());
+        LayerRebuild rebuild = new LayerRebuild(layer, tools.cache(), users);
         String source = "rebuilt from its intact parts and the cache";
-        Optional<String> obstacle = Optional.empty();
-        if (rebuild.needsReplay()) {
-            obstacle = replay(rebuild);
-            source = obstacle.isEmpty() ? RepairTools.REPLAYED : source;
-        }
-        Path file = tools.scratchFile();
-        Optional<LayerRebuild.Result> result = rebuild.write(file);
-        if (result.isPresent()) {
-            tools.objects().replace(layer.key(), file);
-        }
-        if (result.isEmpty() || result.get().lost() > 0) {
-            return "%s: the cache lacks the damaged blocks, and %s"
-                    .formatted(
-                            result.isEmpty() ? "not rebuilt" : "rebuilt in part",
-                            obstacle.orElse("a replay does not give them"));
-        }
-        int unchecked = result.get().unchecked();
-        return unchecked == 0
-                ? source
-                : source + "; the checksums of %d groups of blocks were lost".formatted(unchecked);
-    }
-
-    /** Returns why there is no replay. */
-    private Optional<String> replay(LayerRebuild rebuild) throws IOException {
-        Optional<LayerCheck.User> owner = users.stream()
-                .filter(user -> user.timeline().id().equals(layer.owner()))
-                .findFirst();
-        if (owner.isEmpty()) {
-            return Optional.of(
-                    "only the timeline that wrote them can be replayed: repair the parent of this branch, if it has one");
-        }
+        String obstacle = "a replay does not give them";
         try {
-            Manifest original = owner.get().read(tools.bucket());
-            findBases(rebuild.lostBases(original, basesFile()), owner.get());
-            SnapshotReader again = tools.replays()
-                    .of(owner.get().timeline(), owner.get().manifest())
-                    .reader();
-            rebuild.useReplay(original, again);
-            return Optional.empty();
+            if (!rebuild.hasAllBlocks()) {
+                ReplayTarget target = ReplayTarget.of(tools.bucket(), timelines, layer.key());
+                if (restoreWhole(target)) {
+                    return RepairTools.REPLAYED;
+                }
+                findBases(rebuild.lostBases(target.manifest(), basesFile()), target);
+                rebuild.useReplay(target.manifest(), target.replay(tools));
+                source = RepairTools.REPLAYED;
+            }
         } catch (InterruptedIOException e) {
             throw e;
         } catch (IOException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            obstacle = String.valueOf(e.getMessage());
         }
+        Optional<LayerRebuild.Result> result = rebuild.write(tools.scratchFile());
+        if (result.isPresent()) {
+            tools.replaceByScratchFile(layer.key());
+        } else if (!tools.stored().contains(layer.key())) {
+            return "not rebuilt: the cache lacks the damaged blocks, and " + obstacle;
+        }
+        int absent = layer.state(true).absent().cardinality();
+        String content = "it is stored with %d of its %d blocks".formatted(layer.blocks() - absent, layer.blocks());
+        if (result.isEmpty() || result.get().lost() > 0) {
+            return "rebuilt in part: %s; the cache lacks the others, and %s".formatted(content, obstacle);
+        }
+        return absent == 0
+                ? source
+                : "%s; %s, and no snapshot in this bucket needs the others".formatted(source, content);
+    }
+
+    private boolean restoreWhole(ReplayTarget target) throws IOException {
+        Optional<ReplayTarget.Written> same = target.find(
+                tools,
+                made -> StoredLayer.of(tools.bucket(), made).stream()
+                        .filter(layer::isSameAs)
+                        .map(StoredLayer::key));
+        if (same.isPresent()) {
+            tools.copy(same.get().key(), same.get().place(), layer.key());
+        }
+        return same.isPresent();
     }
 
     /** The snapshot that stored a base may have been deleted, so this tries each checkpoint back to the last kept one. */
-    private void findBases(LostBases bases, LayerCheck.User owner) throws IOException {
-        Lsn end = SnapshotStore.endOf(owner.manifest());
+    private void findBases(LostBases bases, ReplayTarget target) throws IOException {
+        Lsn end = target.manifest().end();
         while (!bases.areFound()) {
-            Optional<SnapshotReader> earlier = tools.replays().before(owner.timeline(), owner.manifest(), end);
+            Optional<SnapshotReader> earlier = tools.replays().before(target.timeline(), target.name(), end);
             if (earlier.isEmpty()) {
-                return;
+                bases.endSearch();
+            } else {
+                bases.searchIn(earlier.get());
+                end = earlier.get().manifest().end();
             }
-            bases.searchIn(earlier.get());
-            end = earlier.get().manifest().end();
         }
-    }
-
-    /** A block may become zeros only if no branch of any database needs it, so this follows the pins from the owner. */
-    private List<Manifest> allUsers() throws IOException {
-        List<Manifest> found = new ArrayList<>();
-        Set<TimelineId> visited = new HashSet<>();
-        Deque<TimelineId> open = new ArrayDeque<>(List.of(layer.owner()));
-        users.forEach(user -> open.add(user.timeline().id()));
-        while (!open.isEmpty()) {
-            TimelineId timeline = open.remove();
-            if (!visited.add(timeline)) {
-                continue;
-            }
-            SnapshotStore store = new SnapshotStore(tools.bucket(), timeline);
-            SnapshotRetention.Needed needed = new SnapshotRetention(Duration.ZERO, Pass.PARALLEL).needed(store);
-            if (!needed.pinned().sealing().isEmpty()) {
-                throw new IOException(
-                        "a branch or a restore is being made from timeline " + timeline + ": repair again later");
-            }
-            if (needed.manifests().hasDamaged()) {
-                throw new IOException(
-                        "a manifest of timeline " + timeline + " may need this layer, and must be repaired first");
-            }
-            for (ManifestHeads.Head head : needed.manifests().readable()) {
-                if (head.objects().stream().anyMatch(object -> object.key().equals(layer.key()))) {
-                    found.add(store.read(head.name()));
-                    break;
-                }
-            }
-            open.addAll(needed.pinned().children());
-        }
-        return found;
     }
 }

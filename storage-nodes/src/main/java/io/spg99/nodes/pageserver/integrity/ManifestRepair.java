@@ -37,16 +37,13 @@ final class ManifestRepair {
             return "no older snapshot is left from which it could be rebuilt";
         }
         // A manifest is all that protects the layers that a running server reads.
-        for (String hold : tools.bucket().list(store.holds())) {
-            if (store.heldBy(hold, newest ? name : store.names().getLast()).equals(Optional.of(name))) {
-                return "the database's server still reads this snapshot: stop the database, and repair it again";
-            }
+        if (tools.isHeld(store, name)) {
+            return "the database's server still reads this snapshot: stop the database, and repair it again";
         }
         if (newest) {
             return rebuild();
         }
-        tools.objects().delete(store.copies() + name);
-        tools.objects().delete(store.manifests() + name);
+        tools.deleteManifest(store, name);
         return replayable
                 ? "deleted, because an older snapshot and the WAL give the same moments"
                 : "deleted; the moments before the next snapshot are lost";
@@ -74,14 +71,9 @@ final class ManifestRepair {
     }
 
     private String rebuild() throws IOException {
-        SnapshotReplays.Replayed again = tools.replays().of(timeline, name);
-        for (String key : again.added().list(store.layers())) {
-            tools.copy(key, again.added(), key);
-        }
-        tools.objects().deleteAll(PageKeys.startObjects(timeline.id()));
-        try (InputStream in = again.added().open(store.manifests() + name)) {
-            put(in.readAllBytes());
-        }
+        SnapshotReplays.Replayed again = tools.replays().of(timeline, name, false);
+        again.replay().storeObjects(again.reader().manifest(), tools);
+        again.replay().storeManifest(again.reader().manifest(), tools);
         return RepairTools.REPLAYED;
     }
 

@@ -27,6 +27,7 @@ public final class Verifier {
     private final Duration settling;
     private Set<String> intact = ConcurrentHashMap.newKeySet();
     private boolean allowsGaps;
+    private boolean includesBranches;
     private int objects;
     private List<Finding.Remedy> improvements = List.of();
 
@@ -68,6 +69,12 @@ public final class Verifier {
         return this;
     }
 
+    /** Also checks what only branches need of the database's layers and run tables. */
+    Verifier includingBranches() {
+        includesBranches = true;
+        return this;
+    }
+
     /** Returns the damage, the worst first. */
     public List<Damage> verify() throws IOException {
         return find().stream()
@@ -105,10 +112,18 @@ public final class Verifier {
             StartFilesCheck.image(pass, timeline.image());
             StartFilesCheck.hints(pass, timeline.id());
         }
+        for (StoredTimeline timeline : includesBranches ? timelines : List.<StoredTimeline>of()) {
+            layers.addBranchesOf(timeline);
+        }
         layers.run();
         objects = pass.objects();
         improvements = pass.improvements();
         return pass.findings();
+    }
+
+    /** Returns true for a layer of which a pass has found every block. */
+    boolean isComplete(String key) {
+        return intact.contains(key);
     }
 
     List<Finding.Remedy> improvements() {

@@ -1,0 +1,249 @@
+package io.spg99.nodes.pageserver;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.storage.history.Inspection;
+import io.spg99.storage.integrity.Damage;
+import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.retention.Fallback;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.DamageMarks;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.snapshot.StoredLayer;
+import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** What {@link DamageTest} allows to fail must work here, because an earlier snapshot and the WAL determine it. */
+@Slow
+class LostSnapshotsTest {
+
+    private static TestTimelines timelines;
+    private static Path bucket;
+    private static WalUploader uploader;
+    private static RedoWorker worker;
+
+    private final Random random = Seed.random();
+    private ModelDatabase database;
+    private SnapshotStore store;
+
+    @BeforeAll
+    static void begin() throws Exception {
+        timelines = TestTimelines.inTestData();
+        bucket = timelines.root.resolve("objects");
+        uploader = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
+    }
+
+    @AfterAll
+    static void end() throws IOException {
+        timelines.close();
+    }
+
+    @BeforeEach
+    void create() throws IOException {
+        database = ModelDatabase.create(timelines, uploader, worker);
+        store = new SnapshotStore(timelines.objects, database.base.timeline());
+    }
+
+    @AfterEach
+    void purge() throws IOException {
+        database.purge();
+    }
+
+    private void write(ModelRows.Change change) throws IOException {
+        database.write(change, uploader, Optional.of(worker));
+    }
+
+    private void scatter() throws IOException {
+        write(database.rows().scatteredUpdate(random));
+        assertTrue(store.newest().orElseThrow().hasPatches());
+    }
+
+    private ModelDatabase.Moment now() {
+        return database.archivedMoments().getLast();
+    }
+
+    /** Ends the server, and keeps only the first snapshot and the last ones, whatever hour it is. */
+    private void thin(int last) throws IOException {
+        database.kill();
+        Awaitility.await("the server's hold is gone")
+                .until(() -> timelines.objects.list(store.holds()).isEmpty());
+        List<String> names = store.names();
+        for (String name : names.subList(1, names.size() - last)) {
+            timelines.objects.delete(store.copies() + name);
+            timelines.objects.delete(store.manifests() + name);
+        }
+        database.collect(Instant.EPOCH);
+    }
+
+    /** A replay then takes other steps and makes other layers, as it does for those of an older program. */
+    private void loseSummaries() throws IOException {
+        timelines.objects.deleteAll(new CommitSummaries(store).summaryPrefix());
+    }
+
+    /** Returns the contents of the layers and run tables after the first snapshot's, by key. */
+    private Map<String, String> laterObjects() throws IOException {
+        Map<String, String> contents = new TreeMap<>();
+        for (String key :
+                timelines.objects.list(store.layers()).stream().skip(1).toList()) {
+            contents.put(
+                    key,
+                    UUID.nameUUIDFromBytes(Files.readAllBytes(bucket.resolve(key)))
+                            .toString());
+        }
+        return contents;
+    }
+
+    private void loseLaterObjects() throws IOException {
+        for (String key : laterObjects().keySet()) {
+            timelines.objects.delete(key);
+        }
+    }
+
+    private String newestLayer() throws IOException {
+        return StoredLayer.of(timelines.objects, store.newest().orElseThrow())
+                .getLast()
+                .key();
+    }
+
+    private static void flip(Path file, double where) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[(int) (bytes.length * where)] ^= 0x10;
+        Files.write(file, bytes);
+    }
+
+    /** Returns the remedies of a repair that leaves no damage. */
+    private String repair() throws IOException {
+        IntegrityReport report = database.inspect(Inspection.Mode.REPAIR, uploader);
+        assertEquals(List.of(), report.damage());
+        return report.repaired().stream().map(Damage::remedy).distinct().collect(Collectors.joining("\n"));
+    }
+
+    @Test
+    void basesPatchesAndRunTablesOfDeletedSnapshotsGetTheirOldBytes_alsoThoseThatOnlyABranchNeeds() throws IOException {
+        scatter();
+        write(database.rows().rewrite("item", 1, 1400, 7));
+        ModelDatabase branch = database.branch(now());
+        scatter();
+        thin(1);
+        Map<String, String> intact = laterObjects();
+        loseLaterObjects();
+
+        repair();
+
+        assertEquals(intact, laterObjects());
+        assertEquals(Map.of(), branch.read());
+        branch.purge();
+    }
+
+    @Test
+    void withoutTheSameLayers_aBaseThatHadOnlyOneVersionIsRebuiltWithItsPatch() throws IOException {
+        scatter();
+        thin(1);
+        loseSummaries();
+        Manifest newest = store.newest().orElseThrow();
+        for (StoredLayer layer : StoredLayer.of(timelines.objects, newest)) {
+            timelines.objects.delete(layer.key());
+        }
+
+        repair();
+
+        assertEquals(newest, store.newest().orElseThrow());
+        assertEquals(Map.of(), database.read());
+    }
+
+    @Test
+    void whatAReplayCannotGiveAgainIsReplacedByANewSnapshot_alsoInACopyThatHasLostItToo() throws IOException {
+        ModelDatabase.Moment early = now();
+        scatter();
+        scatter();
+        write(database.rows().rewrite("other", 1, 10, 7));
+        thin(2);
+        TestCopy copy = new TestCopy(timelines);
+        assertEquals(List.of(), copy.pass(List.of(database.stored()), Duration.ZERO));
+        Manifest old = store.newest().orElseThrow();
+        for (String key : laterObjects().keySet()) {
+            copy.objects.delete(key);
+        }
+        loseSummaries();
+        loseLaterObjects();
+
+        String remedies = repair();
+
+        assertTrue(remedies.contains("a new snapshot at LSN " + old.end() + " is stored"), remedies);
+        database.collect(Instant.EPOCH);
+        assertTrue(
+                timelines.objects.exists(
+                        StoredLayer.of(timelines.objects, old).getLast().key()),
+                "a running server may still read it");
+        assertEquals(Map.of(), database.read());
+        assertEquals(Map.of(), database.readBranch(early));
+        copy.pass(List.of(database.stored()), Duration.ZERO);
+        assertEquals(store.newest(), new SnapshotStore(copy.objects, database.base.timeline()).newest());
+        assertEquals(List.of(), copy.pass(List.of(database.stored()), Duration.ZERO));
+    }
+
+    @Test
+    void aBranchAvoidsADamagedLayer_andAVerificationMarksItUntilItIsIntact() throws IOException {
+        String layer = newestLayer();
+        write(database.rows().rewrite("other", 1, 10, 7));
+        flip(bucket.resolve(layer), 0.5);
+
+        assertEquals(Map.of(), database.readBranch(now()));
+
+        Manifest newest = store.newest().orElseThrow();
+        database.inspect(Inspection.Mode.VERIFY, uploader);
+        assertEquals(
+                Set.of(layer),
+                Fallback.from(timelines.objects, database.base, newest)
+                        .orElseThrow()
+                        .missing());
+        flip(bucket.resolve(layer), 0.5);
+        database.inspect(Inspection.Mode.VERIFY, uploader);
+        assertEquals(Set.of(), DamageMarks.in(timelines.objects.list(store.layers())));
+    }
+
+    @Test
+    void aCopyTakesOnlyTheBlocksThatItLacksFromARepairedLayer() throws IOException {
+        String layer = newestLayer();
+        TestCopy copy = new TestCopy(timelines);
+        assertEquals(List.of(), copy.pass(List.of(database.stored()), Duration.ofDays(7)));
+        byte[] intact = Files.readAllBytes(bucket.resolve(layer));
+        write(database.rows().rewrite("item", 1, 1000, 7));
+        thin(1);
+        loseSummaries();
+        timelines.objects.delete(layer);
+        String remedies = repair();
+        assertTrue(remedies.contains("no snapshot in this bucket needs the others"), remedies);
+
+        flip(copy.directory.resolve(layer), 0.65);
+        assertEquals(List.of(), copy.pass(List.of(database.stored()), Duration.ofDays(7)));
+        assertArrayEquals(intact, Files.readAllBytes(copy.directory.resolve(layer)));
+
+        copy.objects.delete(layer);
+        List<String> problems = copy.pass(List.of(database.stored()), Duration.ofDays(7));
+        assertEquals(layer + ": it is damaged in the copy, and the source has no intact original", problems.getFirst());
+    }
+}

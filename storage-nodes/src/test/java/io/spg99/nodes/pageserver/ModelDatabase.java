@@ -1,0 +1,195 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.storage.history.Inspection;
+import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.awaitility.Awaitility;
+
+/** A timeline with real writers, and the rows that it had at each moment. Damage may make any of its actions fail. */
+final class ModelDatabase {
+
+    record Moment(Lsn lsn, ModelRows rows) {}
+
+    private final TestTimelines timelines;
+    final TimelineBase base;
+
+    /** Empty for a timeline from before a recovery, which only has a history. */
+    private final Optional<TestTimelines.Timeline> writers;
+
+    private final List<Moment> moments = new ArrayList<>();
+    private Lsn archived;
+    private Lsn snapshotEnd = Lsn.ZERO;
+    private boolean awake;
+
+    ModelDatabase(TestTimelines timelines, TimelineBase base, ModelRows rows) throws IOException {
+        this.timelines = timelines;
+        this.base = base;
+        this.writers = Optional.of(timelines.impatientTimeline(base));
+        this.archived = base.end();
+        moments.add(new Moment(base.end(), rows));
+    }
+
+    /** What a copy of the bucket should have of another database. */
+    ModelDatabase(ModelDatabase copied) {
+        this.timelines = copied.timelines;
+        this.base = copied.base;
+        this.writers = Optional.empty();
+        this.archived = copied.archived;
+        this.snapshotEnd = copied.snapshotEnd;
+        moments.addAll(copied.archivedMoments());
+    }
+
+    /** The tables are in the second snapshot, because collectors keep the first one. */
+    static ModelDatabase create(TestTimelines timelines, WalUploader uploader, RedoWorker worker) throws IOException {
+        ModelDatabase database = new ModelDatabase(timelines, timelines.newBase(), ModelRows.NONE);
+        database.write(new ModelRows.Change("CREATE TABLE first ()", ModelRows.NONE), uploader, Optional.of(worker));
+        database.write(ModelRows.creation(), uploader, Optional.of(worker));
+        return database;
+    }
+
+    boolean hasWriters() {
+        return writers.isPresent();
+    }
+
+    ModelRows rows() {
+        return moments.getLast().rows();
+    }
+
+    List<Moment> archivedMoments() {
+        return moments.stream()
+                .filter(moment -> !moment.lsn().isAfter(archived)
+                        && !moment.rows().tables().isEmpty())
+                .toList();
+    }
+
+    StoredTimeline stored() {
+        return new StoredTimeline(timelines.images.key(), base, archived, snapshotEnd);
+    }
+
+    /** Returns the error if no server starts. */
+    private Optional<String> wake() {
+        TestTimelines.Timeline server = writers.orElseThrow();
+        Optional<String> error =
+                awake ? Optional.empty() : server.tryToStart(server.prepare()).map(Object::toString);
+        awake = error.isEmpty();
+        return error;
+    }
+
+    /** Commits a change, archives it, and has a snapshot made if there is a worker. */
+    void write(ModelRows.Change change, WalUploader uploader, Optional<RedoWorker> worker) throws IOException {
+        TestTimelines.Timeline server = writers.orElseThrow();
+        Optional<String> error = wake();
+        if (error.isPresent()) {
+            throw new IOException(error.get());
+        }
+        Lsn end;
+        try (Connection connection = server.connect()) {
+            // The function's catalog is read first, so that no error comes between a commit and its moment.
+            flushed(connection);
+            Workload.run(connection, change.sql());
+            moments.add(new Moment(flushed(connection), change.result()));
+            Workload.run(connection, "CHECKPOINT");
+            end = flushed(connection);
+        } catch (SQLException e) {
+            kill();
+            throw new IOException(e);
+        }
+        Awaitility.await("the quorum position")
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> !server.quorumPosition().isBefore(end));
+        store(server.running(end), uploader, worker);
+    }
+
+    private static Lsn flushed(Connection connection) throws SQLException {
+        return Lsn.parse(Workload.ask(connection, "SELECT pg_current_wal_flush_lsn()"));
+    }
+
+    void sleep(WalUploader uploader, RedoWorker worker) throws IOException {
+        TestTimelines.Timeline server = writers.orElseThrow();
+        if (awake) {
+            awake = false;
+            server.end(GenerationCommand.Stop.INSTANCE);
+        }
+        store(server.job(server.prepare()), uploader, Optional.of(worker));
+    }
+
+    private void store(RedoJob job, WalUploader uploader, Optional<RedoWorker> worker) throws IOException {
+        uploader.archive(base, job.history(), job.end(), job.sources());
+        archived = job.end();
+        if (worker.isPresent()) {
+            worker.get().advance(job).newest().ifPresent(made -> snapshotEnd = made.end());
+        }
+    }
+
+    /** As {@link ModelRows#compareWith}. A database that slept has no server afterwards either. */
+    Map<String, String> read() {
+        boolean slept = !awake;
+        Map<String, String> errors =
+                wake().map(rows()::failed).orElseGet(() -> rows().compareWith(writers.orElseThrow()));
+        if (slept || !errors.isEmpty()) {
+            kill();
+        }
+        return errors;
+    }
+
+    ModelDatabase branch(Moment moment) throws IOException {
+        return new ModelDatabase(timelines, timelines.branch(base, moment.lsn()).base(), moment.rows());
+    }
+
+    /** As {@link #read}, in a branch that is purged again. */
+    Map<String, String> readBranch(Moment moment) throws IOException {
+        ModelDatabase branch;
+        try {
+            branch = branch(moment);
+        } catch (IOException e) {
+            return moment.rows().failed(e.toString());
+        }
+        try {
+            return branch.read();
+        } finally {
+            branch.purge();
+        }
+    }
+
+    IntegrityReport inspect(Inspection.Mode mode, WalUploader uploader) throws IOException {
+        return timelines
+                .inspector(uploader, Optional.empty(), Long.MAX_VALUE)
+                .inspect(mode, TestTimelines.OWNER, List.of(stored()));
+    }
+
+    /** Collects without a grace period. */
+    void collect(Instant keepFrom) throws IOException {
+        new Collector(timelines.objects, Duration.ZERO, Clock.systemUTC(), () -> true).collect(base, keepFrom);
+    }
+
+    void purge() throws IOException {
+        discard();
+        new Collector(timelines.objects, Duration.ofHours(1), Clock.systemUTC(), () -> true).delete(base.timeline());
+    }
+
+    void kill() {
+        if (awake) {
+            awake = false;
+            writers.orElseThrow().kill();
+        }
+    }
+
+    void discard() {
+        kill();
+        writers.ifPresent(TestTimelines.Timeline::discard);
+    }
+}

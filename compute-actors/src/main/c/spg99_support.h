@@ -25,6 +25,13 @@ element_of(const List *list, int index)
     return list->elements[index].ptr_value;
 }
 
+/* Whether the next check for interrupts will end the statement. Every wait that cannot make that check must ask. */
+static inline bool
+is_cancelled(void)
+{
+    return QueryCancelPending || ProcDiePending || TransactionTimeoutPending || ClientConnectionLost;
+}
+
 static inline Oid
 database_owner(void)
 {

@@ -126,6 +126,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 
 #define ERRCODE_CONNECTION_EXCEPTION 512            /* 08000 */
 #define ERRCODE_READ_ONLY_SQL_TRANSACTION 100663618 /* 25006 */
+#define ERRCODE_TRANSACTION_TIMEOUT 67240258        /* 25P04 */
 #define ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION 514 /* 28000 */
 #define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */

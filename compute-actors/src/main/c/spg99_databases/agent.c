@@ -120,8 +120,7 @@ await_file(const char *path)
 
     for (int round = 1; access(path, F_OK) != 0; round += round < MOST_PAUSE_STEPS)
     {
-        if (QueryCancelPending || ProcDiePending || TransactionTimeoutPending || ClientConnectionLost ||
-            seconds_now() > end)
+        if (is_cancelled() || seconds_now() > end)
             return false;
         if (InterruptPending)
             ProcessInterrupts();

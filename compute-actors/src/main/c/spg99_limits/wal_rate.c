@@ -18,6 +18,7 @@
 #include <time.h>
 
 #include "limits.h"
+#include "../spg99_support.h"
 
 #define SECOND_NS INT64_C(1000000000)
 
@@ -129,14 +130,10 @@ remaining_for_pace_ns(void)
     return paced_rate() != 0 ? paced_ns - now_ns() : 0;
 }
 
-/* Other interrupts do not end a wait, because a session could cause those as often as it likes. */
-static bool
-is_cancelled(void)
-{
-    return QueryCancelPending || ProcDiePending || TransactionTimeoutPending || ClientConnectionLost;
-}
-
-/* Every lightweight lock holds interrupts. The latch is left alone, because the caller may be about to wait on it. */
+/*
+ * Every lightweight lock holds interrupts. The latch is left alone, because the caller may be about to wait on it.
+ * Interrupts that do not end the statement do not end a wait, because a session could cause those as often as it likes.
+ */
 static void
 wait_for(int64_t (*remaining_ns)(void), const char *event, _Atomic int64_t *counter, _Atomic int64_t *own_counter)
 {

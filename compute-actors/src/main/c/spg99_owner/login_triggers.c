@@ -47,7 +47,7 @@ after_login_triggers(void)
     owner_in_triggers = false;
 }
 
-/* A stop, a cancel, a lost connection, a deadlock or a lack of resources is not the trigger's decision. */
+/* A stop, a cancel, a timeout, a lost connection, a deadlock or a lack of resources is not the trigger's decision. */
 static bool
 is_interruption(const ErrorData *error)
 {
@@ -56,7 +56,7 @@ is_interruption(const ErrorData *error)
     return strcmp(error->funcname == NULL ? "" : error->funcname, "exec_stmt_raise") != 0 &&
            (class == ERRCODE_OPERATOR_INTERVENTION || class == ERRCODE_CONNECTION_EXCEPTION ||
             class == ERRCODE_TRANSACTION_ROLLBACK || class == ERRCODE_INSUFFICIENT_RESOURCES ||
-            error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE);
+            error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE || error->sqlerrcode == ERRCODE_TRANSACTION_TIMEOUT);
 }
 
 /* A trigger that writes also fails for a client that has asked for a read-only session. Other clients get in. */

@@ -282,7 +282,7 @@ wait_for_agent(const char *path)
         errmsg_internal("spg99_owner: logins have changed");
         errfinish(__FILE__, __LINE__, __func__);
     }
-    for (int i = 0; i < WAIT_STEPS && !ProcDiePending && !QueryCancelPending; i++)
+    for (int i = 0; i < WAIT_STEPS && !is_cancelled(); i++)
     {
         if (access(path, F_OK) != 0)
             return true;

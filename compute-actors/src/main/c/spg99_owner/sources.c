@@ -199,7 +199,7 @@ receive_answer(int agent, char *answer)
 {
     size_t length = 0;
 
-    while (length < ANSWER_BYTES && !ProcDiePending && !QueryCancelPending)
+    while (length < ANSWER_BYTES && !is_cancelled())
     {
         ssize_t count = read(agent, answer + length, ANSWER_BYTES - length);
 

@@ -174,8 +174,8 @@ static int need(struct entry *entry, struct range range, void *block, int64_t de
             disconnect();
         if (interruptible && is_interrupted())
         {
-            raise_interrupt();
-            break;
+            handle_interrupt();
+            continue;
         }
         nap(nap_us);
         if (nap_us < 64000)

@@ -163,7 +163,10 @@ EXPORT int close(int fd)
     int error = errno;
 
     if (fd >= 0 && fd < MAX_FD)
+    {
+        closed_files += fds[fd].watched != NOT_WATCHED;
         fds[fd].watched = NOT_WATCHED;
+    }
     if (LIBC(close)(fd) != 0)
         return -1;
     errno = error;

@@ -1,24 +1,33 @@
 /*
- * Lets a cancel request, a timeout or pg_terminate_backend end a read that waits for storage.
+ * Lets whatever ends a statement also end a read that waits for storage.
  *
  * The error is raised inside pread. PostgreSQL cleans up as after a failed read: the buffer stays invalid, and the next
  * process that needs it reads it again. The waiting process has claimed no block and has read nothing yet.
  *
- * ProcessInterrupts is called only when it is certain not to return. Otherwise it could handle a barrier, which closes
- * the file that is being read.
+ * If ProcessInterrupts returns, it may have handled a barrier, which closes the file that is being read. So while a
+ * barrier is pending, it is called only when it is certain not to return.
  */
 #include <dlfcn.h>
 
 #include "readthrough.h"
 
 /* PostgreSQL's own variables. They are looked up, because the library is also loaded into other programs. */
-static const volatile int *cancel_pending;
+static const volatile int *interrupt_pending;
+static volatile int *cancel_pending;
 static const volatile int *die_pending;
+static const volatile int *client_lost;
+static const volatile int *timeout_pending;
+static const int *transaction_timeout;
+static const volatile int *barrier_pending;
+static const volatile int *memory_report_pending;
+static uint32_t *const *wait_event;
 static const volatile uint32_t *holdoff;
 static const volatile uint32_t *cancel_holdoff;
 static const volatile uint32_t *critical_sections;
 static const char *const *statement;
 static void (*process_interrupts)(void);
+
+uint32_t closed_files;
 
 #define FIND(name, symbol) ((*(void **) &(name) = dlsym(RTLD_DEFAULT, symbol)) != NULL)
 
@@ -26,6 +35,10 @@ static bool find_postgres(void)
 {
     return process_interrupts != NULL ||
            (FIND(cancel_pending, "QueryCancelPending") && FIND(die_pending, "ProcDiePending") &&
+            FIND(interrupt_pending, "InterruptPending") && FIND(client_lost, "ClientConnectionLost") &&
+            FIND(timeout_pending, "TransactionTimeoutPending") && FIND(transaction_timeout, "TransactionTimeout") &&
+            FIND(barrier_pending, "ProcSignalBarrierPending") &&
+            FIND(memory_report_pending, "LogMemoryContextPending") && FIND(wait_event, "my_wait_event_info") &&
             FIND(holdoff, "InterruptHoldoffCount") && FIND(cancel_holdoff, "QueryCancelHoldoffCount") &&
             FIND(critical_sections, "CritSectionCount") && FIND(statement, "debug_query_string") &&
             FIND(process_interrupts, "ProcessInterrupts"));
@@ -43,14 +56,30 @@ bool is_interrupted(void)
     /* PostgreSQL holds interrupts while it has a lightweight lock, and during a commit or an abort. */
     if (!runs_transactions() || !find_postgres() || *holdoff != 0 || *critical_sections != 0)
         return false;
-    if (*die_pending)
+    if (*die_pending || *client_lost || (*timeout_pending && *transaction_timeout > 0))
         return true;
     /* A session ignores a cancel request between its statements. */
-    return *cancel_pending && *cancel_holdoff == 0 && (*backend_type != B_BACKEND || *statement != NULL);
+    if (*cancel_holdoff != 0 || (*backend_type == B_BACKEND && *statement == NULL))
+        return false;
+    /*
+     * Only PostgreSQL can tell whether a recovery conflict, a check of the client or a worker's message ends the
+     * statement. The library spg99_limits waits in the memory report, which it must not do in the middle of a read.
+     */
+    return *cancel_pending || (*interrupt_pending && !*barrier_pending && !*memory_report_pending);
 }
 
-/* Must be called only after is_interrupted has returned true. */
-void raise_interrupt(void)
+/* Returns only if the read can go on. Must be called only after is_interrupted has returned true. */
+void handle_interrupt(void)
 {
+    uint32_t closed_before = closed_files;
+    uint32_t event = **wait_event;
+
     process_interrupts();
+    /* A barrier has arrived just after the check. The caller's descriptor may be gone, so the statement must end. */
+    if (closed_files != closed_before)
+    {
+        *cancel_pending = true;
+        process_interrupts();
+    }
+    **wait_event = event;
 }

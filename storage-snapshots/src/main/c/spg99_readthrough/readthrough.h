@@ -110,8 +110,11 @@ int wait_more(struct backoff *backoff);
 
 /* interrupts.c */
 
+/* How many watched descriptors this process has closed. */
+extern uint32_t closed_files;
+
 bool is_interrupted(void);
-void raise_interrupt(void);
+void handle_interrupt(void);
 
 /* paths.c */
 

@@ -107,6 +107,14 @@ public final class TestServers {
         return server;
     }
 
+    /** Does the same for a directory with {@code standby.signal}, and waits until the server accepts readers. */
+    public RunningPostgres startStandby(Path pgdata, Map<String, String> environment, Map<String, String> settings)
+            throws IOException {
+        RunningPostgres server = launch(pgdata, environment, settings);
+        server.awaitReady(true);
+        return server;
+    }
+
     /** Starts a server that listens only on a free port of 127.0.0.1, and waits until it accepts connections. */
     public RunningPostgres startOnFreePort(Path pgdata, Map<String, String> settings) throws IOException {
         return listen(pgdata, settings, false);

@@ -59,6 +59,12 @@ class ReadThroughPostgresTest {
     private static final String HEAP_CHECKS = "select count(*) from pg_class c, lateral verify_heapam(c.oid) v"
             + " where c.relkind in ('r', 't', 'm') and c.relam = 2 and c.relpersistence = 'p'";
 
+    private static final String STANDBY = """
+            primary_conninfo = 'host=%s user=postgres'
+            max_standby_streaming_delay = 0
+            client_connection_check_interval = 50
+            """;
+
     private Path original;
     private ReadThroughLibrary library;
     private String hashes;
@@ -110,10 +116,19 @@ class ReadThroughPostgresTest {
     }
 
     private Started start(BlockSource source, ReadThroughSettings settings) throws Exception {
+        return start(source, settings, Map.of());
+    }
+
+    /** @param files are added to the data directory, by their names */
+    private Started start(BlockSource source, ReadThroughSettings settings, Map<String, String> files)
+            throws Exception {
         Path root = TestServers.shared().directory("through");
         Path pgdata = root.resolve("pgdata");
         Path shared = root.resolve("shared");
         SortedMap<RelationFile, Integer> sizes = TestCluster.copyWithoutRelations(original, pgdata);
+        for (Map.Entry<String, String> file : files.entrySet()) {
+            TestServers.shared().user().own(Files.writeString(pgdata.resolve(file.getKey()), file.getValue()));
+        }
         ReadThrough.prepare(shared, TestServers.shared().user(), sizes, settings);
         ReadThrough agent =
                 ReadThrough.open(pgdata, shared, TestServers.shared().user(), source, settings);
@@ -290,6 +305,65 @@ class ReadThroughPostgresTest {
             assertEquals(hashes, value(reader, HASHES));
             assertEquals(began, value(watcher, "select pg_postmaster_start_time()"), "no session was lost in a crash");
             assertEquals(0, started.agent().figures().failedReads());
+        }
+    }
+
+    @Test
+    void givenWaitingReads_whenATransactionTimesOutAClientLeavesOrRecoveryConflicts_thenOnlyThoseEnd()
+            throws Exception {
+        Silent source = new Silent();
+        Duration never = HANG.multipliedBy(2);
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+                Started primary = start(TestCluster.source(original), ReadThroughSettings.DEFAULT);
+                Started standby = start(
+                        source,
+                        new ReadThroughSettings(never, never, Duration.ofMillis(50), Long.MAX_VALUE),
+                        Map.of(
+                                "standby.signal",
+                                "",
+                                "postgresql.auto.conf",
+                                STANDBY.formatted(primary.cluster().pgdata)));
+                Connection writer = primary.cluster().connect("postgres");
+                Connection watcher = standby.cluster().connect("postgres");
+                Connection patient = standby.cluster().connect("postgres");
+                Connection timed = standby.cluster().connect("postgres");
+                Connection leaving = standby.cluster().connect("postgres");
+                Connection conflicting = standby.cluster().connect("postgres")) {
+            String row = "select aid from accounts where ctid = '(%d,1)'";
+            String victim = "select i from victim where ctid = '(%d,1)'";
+            String waiting = "select count(*) from pg_stat_activity where wait_event = 'DataFileRead'";
+            String hasLeft = "select count(*) = 0 from pg_stat_activity where pid = "
+                    + value(leaving, "select pg_backend_pid()");
+            String lock = "begin; lock table victim; commit; select pg_switch_wal()";
+            // The catalogs that these statements need become local.
+            for (String sql : List.of(row.formatted(0), victim.formatted(0), waiting, hasLeft)) {
+                value(watcher, sql);
+            }
+
+            Future<String> answer;
+            source.hold();
+            try {
+                answer = threads.submit(() -> value(patient, row.formatted(1000)));
+                threads.submit(() -> value(leaving, row.formatted(2000)));
+                Future<String> conflict = threads.submit(() -> value(conflicting, victim.formatted(30)));
+                await().atMost(HANG).until(() -> value(watcher, waiting).equals("3"));
+
+                assertFails(
+                        "25P04",
+                        "transaction timeout",
+                        threads.submit(
+                                () -> value(timed, "set local transaction_timeout = 300; " + row.formatted(3000))));
+                leaving.abort(Runnable::run);
+                await().atMost(HANG).until(() -> value(watcher, hasLeft).equals("t"));
+                value(writer, lock);
+                assertFails("40001", "conflict with recovery", conflict);
+            } finally {
+                source.release();
+            }
+            assertEquals(
+                    value(writer, row.formatted(1000)),
+                    answer.get(HANG.toSeconds(), TimeUnit.SECONDS),
+                    "the checks of its client did not end this read");
         }
     }
 

@@ -46,7 +46,9 @@ final class TestCluster implements AutoCloseable {
     private TestCluster(Path pgdata, Map<String, String> environment) throws Exception {
         this.pgdata = pgdata;
         this.environment = environment;
-        this.server = TestServers.shared().start(pgdata, environment, SETTINGS);
+        this.server = Files.exists(pgdata.resolve("standby.signal"))
+                ? TestServers.shared().startStandby(pgdata, environment, SETTINGS)
+                : TestServers.shared().start(pgdata, environment, SETTINGS);
     }
 
     static TestCluster start(Path pgdata, Map<String, String> environment) throws Exception {

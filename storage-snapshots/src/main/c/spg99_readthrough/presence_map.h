@@ -15,7 +15,7 @@ _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "the map is little-end
 
 #define BLOCK BLCKSZ
 
-#define MAP_MAGIC "SPG99RT3"
+#define MAP_MAGIC "SPG99RT4"
 
 struct header
 {
@@ -33,6 +33,7 @@ struct header
     uint64_t states;   /* offset of the pages */
     uint32_t window;   /* a scan asks for at most this many blocks ahead; the agent may change it at any time */
     uint32_t far;      /* 1 while the agent finds the source far, else 0 */
+    uint64_t written;  /* blocks that writes have made local */
 };
 
 struct entry /* listed entries are sorted by their first three fields, as unsigned numbers */
@@ -57,7 +58,7 @@ struct entry /* listed entries are sorted by their first three fields, as unsign
 #define SEGMENT_BLOCKS RELSEG_SIZE /* no relation file has more */
 #define PAGES_OF_FILE (SEGMENT_BLOCKS / PAGE_BLOCKS)
 
-_Static_assert(sizeof(struct header) == 80 && sizeof(struct entry) == 32, "as in PresenceMap");
+_Static_assert(sizeof(struct header) == 88 && sizeof(struct entry) == 32, "as in PresenceMap");
 
 enum
 {

@@ -47,6 +47,7 @@ ssize_t write_blocks(struct entry *entry, const struct io *io)
     uint64_t end = (uint64_t) io->offset + io->length;
     uint8_t old[MAX_WRITE];
     uint32_t claimed;
+    uint32_t added = 0;
     ssize_t written;
     int error;
 
@@ -83,7 +84,10 @@ ssize_t write_blocks(struct entry *entry, const struct io *io)
         /* A missing block that was not fully written stays missing. A local block may have changed, so it is dirty. */
         change_state(entry, block, WRITING,
                      done || (written > 0 && before != MISSING) ? READABLE | DIRTY | USED : before);
+        added += done && (before == MISSING || (before & CUT) != 0);
     }
+    if (added > 0)
+        __atomic_fetch_add(&map->written, added, __ATOMIC_RELEASE);
     errno = error;
     return written;
 }

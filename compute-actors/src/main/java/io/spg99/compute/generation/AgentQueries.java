@@ -71,6 +71,13 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         }
     }
 
+    void checkpoint(WriterAddress writer) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer));
+                Statement statement = connection.createStatement()) {
+            statement.execute("CHECKPOINT");
+        }
+    }
+
     /** Continues the WAL in the next segment. */
     void switchWalSegment(WriterAddress writer) throws SQLException {
         try (Connection connection = AgentSession.open(socket(writer));

@@ -265,7 +265,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
-            case PROBE -> {}
+            case PROBE, CHECKPOINT -> {}
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case STORE_SLOTS -> slots.onStored();
             case FETCH_OLDER_WAL -> slots.onWalFetched();
@@ -286,6 +286,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case IMAGE, FILES, WAL, LAUNCH, TAKE_OVER, VERIFY, CONFIGURE, PROBE, WRITE_LIMITS ->
                 onFatalStepFailed(step, reason);
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
+            case CHECKPOINT -> monitor.onCheckpointFailed();
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
             case STORE_SLOTS, FETCH_OLDER_WAL -> slots.onFailed(step, reason);

@@ -102,8 +102,15 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param memory  bytes that its processes have of their own, now; {@code shared_buffers} is not among them
      * @param misses  blocks that reads have waited for since it started
      * @param evicted blocks that its cache has given back since it started
+     * @param wantsSnapshot whether only a new snapshot brings its cache back to its limit; an earlier release does not
+     *     send it
      */
-    record Load(int generation, Duration cpu, long memory, long misses, long evicted) implements GenerationEvent {}
+    record Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot)
+            implements GenerationEvent {
+        public Load(int generation, Duration cpu, long memory, long misses, long evicted) {
+            this(generation, cpu, memory, misses, evicted, false);
+        }
+    }
 
     /** The logical slots. A writer with logical replication sends this every few seconds, and before an orderly end. */
     record Slots(int generation, SlotReport report) implements GenerationEvent {}

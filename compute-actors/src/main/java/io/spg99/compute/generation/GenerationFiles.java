@@ -151,6 +151,11 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
         return images.canMakeSnapshots(spec.base().timeline());
     }
 
+    /** See {@link StartFiles#needsSnapshotAfter}. */
+    boolean needsSnapshotAfter(GenerationSpec spec, Lsn newest) {
+        return images.needsSnapshotAfter(run.pgdata(spec), newest);
+    }
+
     /** Returns how many of the server's evictions a larger profile could have avoided. */
     long evictedNearShare(GenerationSpec spec) {
         return images.cacheLimit(run.pgdata(spec))

@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /**
  * Reports a server's load, statistics and log to the generation's owner, and probes the server on request. Each sample
- * also sets the pace of the server's writes.
+ * also sets the pace of the server's writes, and asks for a snapshot if changed blocks keep the cache above its limit.
  */
 final class ServerMonitor {
 
@@ -37,6 +37,9 @@ final class ServerMonitor {
 
     /** When the Pageserver last said that it is making the next snapshot. */
     private Instant underWayAt = Instant.EPOCH;
+
+    /** Whether a checkpoint was begun for the cache since the newest snapshot. */
+    private boolean checkpointed;
 
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
@@ -66,6 +69,7 @@ final class ServerMonitor {
     void onSnapshot(Lsn end) {
         if (end.isAfter(snapshot)) {
             snapshot = end;
+            checkpointed = false;
             sampleOften();
         } else if (end.equals(snapshot)) {
             underWayAt = context.now();
@@ -111,14 +115,43 @@ final class ServerMonitor {
         pacing = sampled.pacing();
         slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
+        // Beyond the bound a snapshot is due anyway, and the Pageserver's answers would count as progress.
+        boolean needsSnapshot = !pacing.pace().isBeyondBound() && node.files().needsSnapshotAfter(spec, snapshot);
+        if (needsSnapshot) {
+            checkpointOnce();
+        }
+        boolean wantsSnapshot =
+                needsSnapshot && checkpointed && !context.steps().isRunning(Step.CHECKPOINT);
         usage.ifPresent(now -> {
             // A slowed server may use almost no CPU, and its rate must be renewed.
-            sampleEvery(pacing.rate() > 0 ? pollInterval.reset() : pollInterval.afterSample(now.cpu()));
+            sampleEvery(
+                    pacing.rate() > 0 || context.steps().isRunning(Step.CHECKPOINT)
+                            ? pollInterval.reset()
+                            : pollInterval.afterSample(now.cpu()));
             ReadThroughFigures cache = sampled.cache();
             context.owner()
                     .tell(new GenerationEvent.Load(
-                            spec.generation(), now.cpu(), now.memory(), cache.misses(), sampled.evictedNearShare()));
+                            spec.generation(),
+                            now.cpu(),
+                            now.memory(),
+                            cache.misses(),
+                            sampled.evictedNearShare(),
+                            wantsSnapshot));
         });
+    }
+
+    /** Scattered updates change many blocks with too little WAL for PostgreSQL to make a checkpoint by itself. */
+    private void checkpointOnce() {
+        if (!checkpointed && context.canStart(Step.CHECKPOINT)) {
+            checkpointed = true;
+            WriterAddress address = server.address();
+            context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
+        }
+    }
+
+    /** The next sample tries again. */
+    void onCheckpointFailed() {
+        checkpointed = false;
     }
 
     /** Reads the server's statistics for the owner. */

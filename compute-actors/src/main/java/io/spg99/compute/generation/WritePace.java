@@ -87,11 +87,19 @@ record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double 
      * and falls to the Pageserver's speed at one and a half times the bound.
      */
     long rate(Instant now) {
-        long lag = checkpoints.isEmpty() ? 0 : checkpoints.getLast().position().minus(snapshot);
-        if (bound <= 0 || lag <= bound || !now.isBefore(expectedBy)) {
+        long lag = lag();
+        if (!isBeyondBound() || !now.isBefore(expectedBy)) {
             return 0;
         }
         double share = Math.max(LEAST_SHARE, (2.0 * bound - lag) / (lag - bound));
         return Math.max(Math.ceilDiv(bound, LEAST_RATE_PARTS), (long) (speed * share));
+    }
+
+    boolean isBeyondBound() {
+        return bound > 0 && lag() > bound;
+    }
+
+    private long lag() {
+        return checkpoints.isEmpty() ? 0 : checkpoints.getLast().position().minus(snapshot);
     }
 }

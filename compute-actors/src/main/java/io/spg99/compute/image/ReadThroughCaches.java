@@ -223,6 +223,10 @@ public final class ReadThroughCaches implements AutoCloseable {
         return agent(pgdata).map(agent -> new StartFiles.CacheLimit(agent.limit(), agent.evictedNearShare()));
     }
 
+    boolean needsSnapshotAfter(Path pgdata, Lsn newest) {
+        return agent(pgdata).filter(agent -> agent.needsSourceAfter(newest)).isPresent();
+    }
+
     SharedDisk disk() {
         return disk;
     }

@@ -241,6 +241,12 @@ public final class SnapshotFiles implements StartFiles {
     }
 
     @Override
+    public boolean needsSnapshotAfter(Path pgdata, Lsn newest) {
+        return caches.filter(running -> running.needsSnapshotAfter(pgdata, newest))
+                .isPresent();
+    }
+
+    @Override
     public void bequeath(TimelineBase base, Path pgdata) throws IOException {
         PgControl control = PgControl.read(pgdata);
         if (control.systemIdentifier() == base.systemIdentifier()

@@ -126,6 +126,11 @@ public interface StartFiles {
         return Optional.empty();
     }
 
+    /** Whether the cache of {@code pgdata} can return to its limit only with a later snapshot. Does not block. */
+    default boolean needsSnapshotAfter(Path pgdata, Lsn newest) {
+        return false;
+    }
+
     /** Saves the shutdown state of a cleanly stopped writer, whose WAL ends with its shutdown checkpoint. Blocks. */
     void bequeath(TimelineBase base, Path pgdata) throws IOException;
 

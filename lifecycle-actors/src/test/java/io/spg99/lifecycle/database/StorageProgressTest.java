@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
@@ -72,6 +73,17 @@ class StorageProgressTest {
 
     private static void assertNothingSent(TestProbe<PageserverCommand> pageserver) {
         pageserver.expectNoMessage(Duration.ofMillis(20));
+    }
+
+    @Test
+    void givenAWriter_whenItsCacheNeedsASnapshot_thenTheReportIsRepeated() {
+        Advance first = running();
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        awaitMailbox();
+        assertNothingSent(world.pageserver);
+
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true));
+        assertEquals(first, world.pageserver.receiveMessage());
     }
 
     @Test

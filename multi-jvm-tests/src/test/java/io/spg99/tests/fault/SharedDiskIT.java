@@ -115,7 +115,8 @@ class SharedDiskIT {
     }
 
     @Test
-    void givenRowsWithoutHintBits_whenOnlyQueriesRun_thenTheCacheReturnsToItsHardLimit() throws Exception {
+    void givenRowsWithoutHintBits_whenQueriesAndThenScatteredUpdatesRun_thenTheCacheReturnsToItsHardLimit()
+            throws Exception {
         Path home = DevProcess.temporaryDirectory();
         try (DevProcess dev =
                 DevProcess.start(home.resolve("data"), "-Dspg99.compute.profiles.L1.cache-limit=" + SHARE)) {
@@ -143,6 +144,18 @@ class SharedDiskIT {
                 awaitThat(
                         "blocks with hint bits are evicted",
                         () -> value(connection, evicted).equals("t"));
+                assertEquals(expected, value(connection, CHECKSUM.formatted("item")));
+
+                // This changes four times the limit with less than 1 MB of WAL.
+                String before = value(connection, "SELECT pg_current_wal_lsn()");
+                value(connection, "UPDATE item SET id = id WHERE id % 5 < 2");
+                // An eviction is due only when a sixteenth of the limit has been added.
+                String exceeding =
+                        "SELECT (c, s) FROM spg99.cache c, spg99.status s WHERE snapshot_lsn <= '%s' OR resident_bytes > %d"
+                                .formatted(before, SHARE + SHARE / 16);
+                Awaitility.await("changed blocks are evicted")
+                        .atMost(Limits.HANG)
+                        .untilAsserted(() -> assertEquals("", value(connection, exceeding)));
                 assertEquals(expected, value(connection, CHECKSUM.formatted("item")));
             }
         } finally {

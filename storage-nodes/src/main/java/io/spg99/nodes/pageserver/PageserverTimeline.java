@@ -109,7 +109,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** When WAL came after {@link #triedUpTo}. */
     private Instant since;
 
-    /** The position told last was told twice: Safekeepers hold all the WAL they may, and commits wait for a snapshot. */
+    /** The position told last was told twice: commits or a full cache wait for a snapshot. */
     private boolean awaited;
 
     /** When the timer comes, if there is one. */

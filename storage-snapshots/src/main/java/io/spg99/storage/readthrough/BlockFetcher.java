@@ -5,6 +5,7 @@ import static io.spg99.storage.readthrough.ReadThrough.MOST_BLOCKS;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -58,6 +59,11 @@ final class BlockFetcher {
 
     /** The oldest waiting hint is dropped beyond this number. Recovery has 256 outstanding. */
     private static final int MOST_HINTS = 1024;
+
+    /** A read waits at most so long for eviction, which may itself be waiting for the source. */
+    private static final Duration LONGEST_HOLD = Duration.ofMillis(50);
+
+    private static final Duration HOLD_STEP = Duration.ofMillis(2);
 
     /** One request to the source. */
     private static final class Fill {
@@ -213,7 +219,16 @@ final class BlockFetcher {
             // blocks. The need joins that fill, and asks alone if it fails.
             statistics.countReadAhead(Math.max(0, fetchGroup(piece.file(), piece.first()) - 1));
         }
-        process(need);
+        processAfterEviction(need);
+    }
+
+    /** Otherwise a fast scan would fill the disk faster than eviction frees it. */
+    private void processAfterEviction(Need need) {
+        if (evictor.isBehind() && System.nanoTime() - need.startNanos < LONGEST_HOLD.toNanos()) {
+            loop.submitAfter(HOLD_STEP, () -> processAfterEviction(need));
+        } else {
+            process(need);
+        }
     }
 
     /**
@@ -237,7 +252,7 @@ final class BlockFetcher {
 
     /** Starts requests for the waiting hints, oldest first, while there is room. */
     private void readAhead() {
-        while (!hints.isEmpty() && hasRoom()) {
+        while (!hints.isEmpty() && hasRoom() && !evictor.isBehind()) {
             Piece piece = hints.removeFirst();
             if (piece.count() == 1) {
                 statistics.countReadAhead(fetchGroup(piece.file(), piece.first()));

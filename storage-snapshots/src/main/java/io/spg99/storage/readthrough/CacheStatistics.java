@@ -20,7 +20,7 @@ final class CacheStatistics {
     /** {@link #recentFigures} spends at most one hundredth of a CPU on counting. */
     private static final int COUNTING_SHARE = 100;
 
-    /** An idle cache is counted this often, because PostgreSQL can write blocks without changing any counter. */
+    /** An idle cache is counted this often, because PostgreSQL can overwrite or remove blocks without changing any counter. */
     private static final Duration RECOUNT_WHEN_IDLE = Duration.ofMinutes(1);
 
     /**
@@ -118,9 +118,9 @@ final class CacheStatistics {
                 && (count.activity != activity() || age > RECOUNT_WHEN_IDLE.toNanos());
     }
 
-    /** Returns a number that changes whenever blocks are read, fetched or evicted. */
+    /** Returns a number that changes whenever blocks are read, added, fetched or evicted. */
     private long activity() {
-        return map.hits() + misses.get() + fetched.get() + evicted.get();
+        return map.hits() + map.written() + misses.get() + fetched.get() + evicted.get();
     }
 
     private Count count() {

@@ -60,8 +60,12 @@ final class EventLoop {
 
     /** Submits a task after the pause between two attempts. */
     void retryLater(Runnable task) {
+        submitAfter(retryPause, task);
+    }
+
+    void submitAfter(Duration pause, Runnable task) {
         // The common pool is avoided: it has one thread on a small machine, and other code may block that thread.
-        Delay.of(retryPause).on(Runnable::run).run(() -> submit(task));
+        Delay.of(pause).on(Runnable::run).run(() -> submit(task));
     }
 
     boolean isClosed() {

@@ -50,6 +50,15 @@ final class Evictor {
     /** A comparison that waits for the source looks this often whether the limit has been lowered. */
     private static final long LOOK_AGAIN_MILLIS = 20;
 
+    /** Reads may fetch an eighth of the share, or this many blocks (2 MB), before they wait for a running eviction. */
+    private static final int LEAST_LEAD = 256;
+
+    /** A snapshot is worth its cost if it lets this part of the share go. */
+    private static final int SNAPSHOT_SHARE = 4;
+
+    /** The pause after a failed eviction doubles up to this. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
     /** What the hand does with the blocks that were not used recently. */
     private enum Pass {
         /** Evicts clean blocks, and dirty ones that the source has. */
@@ -68,6 +77,7 @@ final class Evictor {
     private final long shareBlocks;
     private final long stepBlocks;
     private final Duration attemptLimit;
+    private final Duration firstPause;
     private final BooleanSupplier closed;
     private final RecentReadAhead readAhead;
 
@@ -89,6 +99,24 @@ final class Evictor {
     private final AtomicBoolean evicting = new AtomicBoolean();
 
     private final AtomicLong fetchedSinceEviction = new AtomicLong();
+    private final AtomicLong freedSinceEviction = new AtomicLong();
+
+    /** The value of {@link PresenceMap#written} when the last eviction began. */
+    private volatile long writtenAtEviction;
+
+    /** Whether the last eviction with the current source found too few blocks to evict. */
+    private volatile boolean fellShort;
+
+    /** The end of the source, if the last eviction left the cache above its limit with blocks that are newer. */
+    private volatile @Nullable Lsn outgrownSource;
+
+    /** True from a comparison that the source has refused until the background thread has noticed it. */
+    private final AtomicBoolean sourceFailed = new AtomicBoolean();
+
+    /** The pause after the last eviction, which is zero unless that failed. */
+    private volatile Duration pause = Duration.ZERO;
+
+    private volatile long failedAtNanos;
 
     /** What the last {@link #markCleanBeyondShare} has left. Only the background thread uses it. */
     private volatile long dirtyAfterMarking;
@@ -129,6 +157,7 @@ final class Evictor {
         this.stepBlocks = shareBlocks / EVICTION_SHARE;
         this.limitBlocks = shareBlocks;
         this.attemptLimit = settings.attemptLimit();
+        this.firstPause = settings.retryPause();
         this.closed = closed;
         this.readAhead = new RecentReadAhead(shareBlocks);
     }
@@ -151,8 +180,8 @@ final class Evictor {
         limitBlocks = shareBlocks + blocks;
         if (!withoutHoles && surplus(statistics.estimatedFigures()) > 0) {
             mustGiveBack.set(true);
-            evictIfDue();
         }
+        evictIfDue();
     }
 
     /**
@@ -182,10 +211,10 @@ final class Evictor {
                 }
             }
             source.switchTo(newer, end);
+            fellShort = false;
             sourceSizes = sizes;
         }
         // Dirty blocks may be evictable now, so an eviction is due.
-        fetchedSinceEviction.set(shareBlocks);
         sourceIsNew.set(true);
         evictIfDue();
         return true;
@@ -214,6 +243,28 @@ final class Evictor {
         return withoutHoles || statistics.estimatedFigures().residentBlocks() < limitBlocks - stepBlocks;
     }
 
+    /**
+     * Whether reads fetch faster than the running eviction frees. They get one block for every two that it frees, so that
+     * the excess shrinks. They do not wait for an eviction that is unlikely to succeed. Does not block.
+     */
+    boolean isBehind() {
+        return evicting.get()
+                && !fellShort
+                && fetchedSinceEviction.get() > Math.max(LEAST_LEAD, 2 * stepBlocks) + freedSinceEviction.get() / 2
+                && statistics.estimatedFigures().residentBlocks() > limitBlocks;
+    }
+
+    /** See {@link ReadThrough#needsSourceAfter}. */
+    boolean needsSourceAfter(Lsn newest) {
+        Lsn outgrown = outgrownSource;
+        return outgrown != null && !outgrown.isBefore(newest);
+    }
+
+    private boolean mayExceedLimit() {
+        return fetchedSinceEviction.get() + map.written() - writtenAtEviction > stepBlocks
+                || (!pause.isZero() && System.nanoTime() - failedAtNanos > pause.toNanos());
+    }
+
     void countEvicted(int blocks) {
         statistics.countEvicted(blocks);
         if (limitBlocks - shareBlocks < shareBlocks) {
@@ -228,7 +279,7 @@ final class Evictor {
 
     /** Starts a thread that evicts, if an eviction is due and none is running. Does not block. */
     void evictIfDue() {
-        boolean due = fetchedSinceEviction.get() > stepBlocks || mustGiveBack.get() || sourceIsNew.get();
+        boolean due = mayExceedLimit() || mustGiveBack.get() || sourceIsNew.get();
         if (due && !closed.getAsBoolean() && evicting.compareAndSet(false, true)) {
             Thread.ofPlatform()
                     .name("readthrough-evict-" + pgdata.getFileName())
@@ -242,13 +293,16 @@ final class Evictor {
         try {
             boolean switched = sourceIsNew.getAndSet(false);
             giveBackIfAsked();
-            more = fetchedSinceEviction.get() <= stepBlocks || evictToLimit();
+            more = !(switched || mayExceedLimit()) || evictToLimit();
             // Reads make blocks dirty too, by setting hint bits, and no snapshot follows them.
             if (switched || statistics.estimatedFigures().dirtyBlocks() > dirtyAfterMarking + shareBlocks) {
                 markCleanBeyondShare();
             }
         } catch (IOException e) {
-            LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
+            if (pause.isZero()) {
+                LOG.warn("nothing could be evicted: pgdata={}", pgdata, e);
+            }
+            retryLater();
         } finally {
             evicting.set(false);
         }
@@ -260,9 +314,64 @@ final class Evictor {
     /** Returns false if the cache is too large and has nothing to evict. */
     private boolean evictToLimit() throws IOException {
         fetchedSinceEviction.set(0);
-        long excess = statistics.recount().residentBlocks() - (limitBlocks - stepBlocks);
-        full = excess > 0;
-        return excess <= 0 || sweep(Pass.EVICT, excess, readAhead::of) > 0;
+        freedSinceEviction.set(0);
+        writtenAtEviction = map.written();
+        synchronized (lock) {
+            long excess = statistics.recount().residentBlocks() - (limitBlocks - stepBlocks);
+            full = excess > 0;
+            long evicted = full ? sweep(Pass.EVICT, excess, readAhead::of) : 0;
+            fellShort = excess - evicted > stepBlocks;
+            Lsn end = source.end();
+            outgrownSource = fellShort && !withoutHoles && end != null && hasManyNewerThan(end) ? end : null;
+            if (sourceFailed.getAndSet(false) && fellShort) {
+                retryLater();
+            } else {
+                pause = Duration.ZERO;
+            }
+            return !full || evicted > 0;
+        }
+    }
+
+    /** Makes an eviction due after a pause, because nothing else does in an idle database. */
+    private void retryLater() {
+        fellShort = true;
+        failedAtNanos = System.nanoTime();
+        Duration longer = pause.isZero() ? firstPause : pause.multipliedBy(2);
+        pause = longer.compareTo(LONGEST_PAUSE) < 0 ? longer : LONGEST_PAUSE;
+    }
+
+    /** Blocks without WAL, such as those of unlogged tables, do not count, because no snapshot lets them go. */
+    private boolean hasManyNewerThan(Lsn end) throws IOException {
+        long wanted = shareBlocks / SNAPSHOT_SHARE + 1;
+        for (int file = 0; file < map.files() && wanted > 0; file++) {
+            if (map.place(file) == PresenceMap.HERE
+                    && isComparable(file)
+                    && map.local(file).dirty() > 1) {
+                wanted -= countNewer(file, end, wanted);
+            }
+        }
+        return wanted == 0;
+    }
+
+    private long countNewer(int file, Lsn end, long most) throws IOException {
+        byte[] header = new byte[PageVersion.LSN_END];
+        int extent = map.extent(file);
+        long newer = 0;
+        try (FileChannel channel =
+                FileChannel.open(pgdata.resolve(map.file(file).path()), StandardOpenOption.READ)) {
+            for (int block = map.nextKnown(file, 0, extent);
+                    block < extent && newer < most;
+                    block = map.nextKnown(file, block + 1, extent)) {
+                if ((map.state(file, block) & ~PresenceMap.USED) == DIRTY_UNUSED
+                        && readAt(channel, (long) block * RelationFile.BLOCK, header)
+                        && PageVersion.lsn(header, 0).isAfter(end)) {
+                    newer++;
+                }
+            }
+        } catch (NoSuchFileException e) {
+            LOG.debug("file was removed meanwhile: file={}", map.file(file), e);
+        }
+        return newer;
     }
 
     /** Comparisons call this too while they hold no claim, so that a slow source does not keep the disk full. */
@@ -496,6 +605,7 @@ final class Evictor {
             return Optional.of(awaitGivingBack(reply))
                     .filter(bytes -> bytes.remaining() == Piece.blocks(request) * RelationFile.BLOCK);
         } catch (ExecutionException e) {
+            sourceFailed.set(true);
             LOG.debug("changed blocks are not in the source: file={} first={}", map.file(file), first, e);
             return Optional.empty();
         } catch (TimeoutException e) {
@@ -539,6 +649,7 @@ final class Evictor {
             long offset = (long) first * RelationFile.BLOCK;
             program.punch(map.file(file).path(), offset, (long) (end - first) * RelationFile.BLOCK);
             countEvicted(end - first);
+            freedSinceEviction.addAndGet(end - first);
             return true;
         } catch (HolePunch.NoHolesException e) {
             withoutHoles = true;

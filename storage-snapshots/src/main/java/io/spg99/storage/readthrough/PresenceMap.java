@@ -26,8 +26,8 @@ import java.util.SortedMap;
  * format in spg99_readthrough/presence_map.h.
  *
  * <pre>
- * header   magic 8 bytes "SPG99RT3", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,
- *          offsets of slots, index and pages u64 each, read-ahead window u32, far u32
+ * header   magic 8 bytes "SPG99RT4", length u64, files u32, limit in ms u32, hits u64, room u32, added u32, pages u32, taken u32,
+ *          offsets of slots, index and pages u64 each, read-ahead window u32, far u32, written u64
  * entry    database u32, relation u32, fork and segment u32, blocks u32, place u32, evictions u32,
  *          offset of its states u32, touched u32
  * …        sorted by the first three; then room for more, in the order in which processes add them
@@ -65,7 +65,7 @@ final class PresenceMap {
     static final int HERE = 2;
     static final int GONE = 3;
 
-    private static final long MAGIC = ByteBuffer.wrap("SPG99RT3".getBytes(StandardCharsets.US_ASCII))
+    private static final long MAGIC = ByteBuffer.wrap("SPG99RT4".getBytes(StandardCharsets.US_ASCII))
             .order(ByteOrder.LITTLE_ENDIAN)
             .getLong();
 
@@ -77,7 +77,7 @@ final class PresenceMap {
     /** PostgreSQL's RELSEG_SIZE: no file of a relation has more blocks. */
     static final int SEGMENT_BLOCKS = 131072;
 
-    private static final int HEADER = 80;
+    private static final int HEADER = 88;
     private static final int LENGTH_OFFSET = 8;
     private static final int FILES_OFFSET = 16;
     private static final int LIMIT_OFFSET = 20;
@@ -91,6 +91,7 @@ final class PresenceMap {
     private static final int PAGES_BEGIN_OFFSET = 64;
     private static final int WINDOW_OFFSET = 72;
     private static final int FAR_OFFSET = 76;
+    private static final int WRITTEN_OFFSET = 80;
 
     private static final int ENTRY = 32;
     private static final int BLOCKS_OFFSET = 12;
@@ -439,6 +440,11 @@ final class PresenceMap {
     /** Blocks that reads found local, up to some hundreds less for each running process. */
     long hits() {
         return (long) LONG.getVolatile(bytes, HITS_OFFSET);
+    }
+
+    /** Returns how many blocks have become local by a write, of which the agent hears nothing else. */
+    long written() {
+        return (long) LONG.getVolatile(bytes, WRITTEN_OFFSET);
     }
 
     /** Records that a file is in the data directory, and gives those of the blocks that are missing a new state. */

@@ -361,6 +361,14 @@ public final class ReadThrough implements AutoCloseable {
         return evictor.evictedNearShare();
     }
 
+    /**
+     * Whether the cache can return to its limit only with a source that ends after {@code newest}. The answer is no until
+     * eviction has tried a source that ends there. Does not block.
+     */
+    public boolean needsSourceAfter(Lsn newest) {
+        return evictor.needsSourceAfter(newest);
+    }
+
     /** Does not scan the map, except for the first time. */
     SharedDisk.Claim claim() {
         ReadThroughFigures figures = statistics.estimatedFigures();
@@ -372,10 +380,12 @@ public final class ReadThrough implements AutoCloseable {
                 evictor.keptBlocks(figures));
     }
 
-    /** See {@link Evictor#lend}. A cache with a hard limit ignores it. */
+    /** See {@link Evictor#lend}. A cache with a hard limit takes no loan, but evicts what writes have added. */
     void lend(long blocks) {
         if (borrows) {
             evictor.lend(blocks);
+        } else {
+            evictor.evictIfDue();
         }
     }
 

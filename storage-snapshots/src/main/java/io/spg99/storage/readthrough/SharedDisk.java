@@ -102,7 +102,8 @@ public final class SharedDisk implements AutoCloseable {
     }
 
     /**
-     * Sets the limits of all caches, and returns whether any of them borrows or may soon do so.
+     * Sets the limits of all caches, starts the evictions that are due, and returns whether any cache borrows or may soon
+     * do so.
      *
      * @param spare the free blocks beyond the reserve; negative if less than the reserve is free
      */

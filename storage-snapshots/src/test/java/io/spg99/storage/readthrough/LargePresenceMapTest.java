@@ -78,7 +78,7 @@ class LargePresenceMapTest {
         byte[] states = new byte[SEGMENT_BLOCKS / 2];
         Arrays.fill(states, (byte) (CHANGED << 4 | CHANGED));
         try (RandomAccessFile bytes = new RandomAccessFile(path.toFile(), "rw")) {
-            bytes.seek(80 + 32L * file + 24); // the entry's offset of its states
+            bytes.seek(88 + 32L * file + 24); // the entry's offset of its states
             bytes.seek(Integer.reverseBytes(bytes.readInt()) + first / 2L);
             bytes.write(states);
         }

@@ -38,6 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -1033,6 +1034,75 @@ class ReadThroughTest {
             });
             assertTrue(agent.figures().residentBlocks() >= 14, agent.figures()::toString);
         }
+    }
+
+    @Test
+    void givenOnlyWrites_whenTheyExceedAHardLimit_thenTheCacheAsksForANewerSourceAndShrinksOnceThatAnswers()
+            throws Exception {
+        Lsn first = new Lsn(100);
+        Lsn next = new Lsn(Long.MAX_VALUE);
+        try (SharedDisk disk = withSmallShare();
+                FileCalls process = process()) {
+            agent.firstSourceEndsAt(first, Map.of());
+            String fd = process.call("create base/5/20000");
+            process.call("write " + fd + " 0 " + 60 * BLOCK + " 99");
+            awaitWhileLending(disk, () -> agent.needsSourceAfter(first));
+            assertFalse(agent.needsSourceAfter(next), "it has yet to switch to that one");
+
+            source.failWith(new IOException("away"));
+            assertTrue(agent.moveTo(withAdded, next, file -> file.equals(NEW) ? 60 : sizes(file)));
+            await("the eviction has failed").until(() -> !agent.needsSourceAfter(first));
+            assertEquals(60, agent.figures().residentBlocks());
+
+            source.failWith(null);
+            awaitWhileLending(disk, () -> agent.figures().residentBlocks() <= 16);
+            assertEquals(bytes(60, 99), process.call("read " + fd + " 0 " + 60 * BLOCK));
+        }
+    }
+
+    @Test
+    void givenAnEvictionThatIsStuck_whenFetchesOutrunIt_thenReadAheadPausesAndReadsGoOn() throws Exception {
+        agent.close();
+        shared = root.resolve("large");
+        ReadThroughSettings settings = withReadLimit(HANG.multipliedBy(2)).withCacheLimit(256L * BLOCK);
+        ReadThrough.prepare(shared, new OsUser("self", 0, 0, false), new TreeMap<>(Map.of(TABLE, 1000)), settings);
+        open(settings);
+        CompletableFuture<Void> comparing = new CompletableFuture<>();
+        CompletableFuture<Void> released = new CompletableFuture<>();
+        BlockSource stuck = (file, first, count) -> {
+            if (!file.equals(NEW)) {
+                return source.read(file, first, count);
+            }
+            comparing.complete(null);
+            return released.thenCompose(open -> withAdded.read(file, first, count));
+        };
+        try (FileCalls process = process()) {
+            String added = process.call("create base/5/20000");
+            for (int block = 0; block < 300; block += 60) {
+                process.call("write " + added + " " + block * BLOCK + " " + 60 * BLOCK + " 99");
+            }
+            assertTrue(agent.moveTo(stuck, new Lsn(Long.MAX_VALUE), file -> 1000));
+            comparing.get(HANG_SECONDS, TimeUnit.SECONDS);
+            agent.fetch(List.of(new BlockRange(TABLE, 500, 300)))
+                    .toCompletableFuture()
+                    .get(HANG_SECONDS, TimeUnit.SECONDS);
+
+            String fd = process.call("open base/5/16384");
+            for (int block = 0; block < 48; block += 16) {
+                assertEquals(content(block, 16), process.call("read " + fd + " " + block * BLOCK + " " + 16 * BLOCK));
+            }
+            assertEquals(0, agent.figures().aheadBlocks());
+        } finally {
+            released.complete(null);
+        }
+        await("it is within its limit").until(() -> agent.figures().residentBlocks() <= 256);
+    }
+
+    private static void awaitWhileLending(SharedDisk disk, BooleanSupplier condition) {
+        await().atMost(HANG).until(() -> {
+            disk.lend(1000);
+            return condition.getAsBoolean();
+        });
     }
 
     @Test

@@ -111,6 +111,9 @@ public final class Autoscaling {
                 waitingClients,
                 storage.storedBytes(database),
                 actor.now());
+        if (load.wantsSnapshot()) {
+            storage.requireSnapshot(database);
+        }
         if (statisticsDue) {
             computes.tellWriter(GenerationCommand.Measure.INSTANCE);
         }

@@ -178,6 +178,13 @@ public final class StorageProgress {
         }
     }
 
+    /** Repeats the last report, for which a Pageserver of any release makes a snapshot of however little WAL. */
+    public void requireSnapshot(Existing database) {
+        if (database.lifecycle() == Lifecycle.READY && awaitsSnapshot(database)) {
+            tellPageserver(database);
+        }
+    }
+
     /**
      * Repeats the last report while no snapshot contains its WAL. A Pageserver that has taken the timeline over gets
      * it at once. The same Pageserver gets it again, at growing intervals, only if a generation ended there: no other

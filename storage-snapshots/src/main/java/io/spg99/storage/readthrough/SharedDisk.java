@@ -22,8 +22,11 @@ public final class SharedDisk implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedDisk.class);
 
-    /** The page cache leaves 4 GiB or a tenth of the disk free, and temporary files 1 GiB or a tenth. */
-    private static final long RESERVE = 16L << 30;
+    /** A kubelet evicts pods when less than 15 % of a disk is free, and the page cache leaves a fifth. */
+    private static final int RESERVE_PARTS = 4;
+
+    /** The bytes that a file system which reports no size is taken to lack, so that it lends nothing. */
+    private static final long UNKNOWN_SHORTAGE = 16L << 30;
 
     /** A Safekeeper limits WAL below 256 MiB or a quarter of the disk. */
     private static final long SMALL_DISK_RESERVE = 512L << 20;
@@ -79,9 +82,8 @@ public final class SharedDisk implements AutoCloseable {
                 pause = QUIET_INTERVAL;
                 try {
                     long total = disk.getTotalSpace();
-                    // A file system that reports no size lends nothing.
                     long spare = total == 0
-                            ? -RESERVE
+                            ? -UNKNOWN_SHORTAGE
                             : disk.getUsableSpace() - reserve(total, nearlyFull.applyAsLong(total));
                     if (lend(spare / RelationFile.BLOCK)) {
                         pause = BUSY_INTERVAL;
@@ -95,10 +97,9 @@ public final class SharedDisk implements AutoCloseable {
         }
     }
 
-    /** Returns the bytes that are never lent: at least twice what any other user of the disk wants to be free. */
+    /** Returns the bytes that are never lent: more than any other user of the disk wants to be free. */
     static long reserve(long total, long nearlyFull) {
-        return Math.max(
-                2 * nearlyFull, Math.max(Math.min(RESERVE, total / 4), Math.min(SMALL_DISK_RESERVE, total / 2)));
+        return Math.max(2 * nearlyFull, Math.max(total / RESERVE_PARTS, Math.min(SMALL_DISK_RESERVE, total / 2)));
     }
 
     /**

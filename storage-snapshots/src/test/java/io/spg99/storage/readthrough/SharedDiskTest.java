@@ -43,7 +43,7 @@ class SharedDiskTest {
     void theReserveSuitsSmallAndLargeDisksAndTheThresholdOfHealth() {
         assertEquals(200L << 20, SharedDisk.reserve(400L << 20, 32L << 20));
         assertEquals(5L << 30, SharedDisk.reserve(20L << 30, 1L << 30));
-        assertEquals(16L << 30, SharedDisk.reserve(1L << 40, 3L << 30));
-        assertEquals(100L << 30, SharedDisk.reserve(1L << 40, 50L << 30));
+        assertEquals(256L << 30, SharedDisk.reserve(1L << 40, 3L << 30), "well above the 15 % of a kubelet");
+        assertEquals(400L << 30, SharedDisk.reserve(1L << 40, 200L << 30));
     }
 }

@@ -238,4 +238,13 @@ class PageCacheTest {
         cache.forget(ONE);
         assertFalse(Files.exists(directory.resolve(ONE.value())));
     }
+
+    @Test
+    void theCacheLeavesAFifthOfItsDiskFreeAndStaysSmallOnAFullerOne() {
+        long gib = 1L << 30;
+        assertEquals(100 * gib, DiskCache.room(300 * gib, 1000 * gib));
+        assertEquals(10 * gib, DiskCache.room(170 * gib, 1000 * gib));
+        assertEquals(gib, DiskCache.room(5 * gib, 1000 * gib));
+        assertEquals(0, DiskCache.room(gib, 10 * gib));
+    }
 }

@@ -95,7 +95,7 @@ final class ChangeDatabase {
                     return request.build()
                             .filter(build -> !ChangeBuild.has(view, build))
                             .map(build -> new ChangeBuild(services).move(caller, found, view, build))
-                            .orElseGet(() -> new SettingRules(services, caller)
+                            .orElseGet(() -> new SettingRules(services, caller.apiKey())
                                     .forChange(request.values(), view, allowed)
                                     .thenCompose(
                                             wanted -> databases.change(found.id(), wanted.tunables(), wanted.size())))

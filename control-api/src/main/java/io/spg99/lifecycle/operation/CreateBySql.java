@@ -19,7 +19,6 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.operation.NewDatabase.Created;
 import io.spg99.lifecycle.preflight.Action;
-import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -146,14 +145,11 @@ final class CreateBySql {
 
     /** The database allows what any of the tenant's databases allows, so the client gains nothing that it did not have. */
     private Wanted ofLogin(SiblingRows.Widest widest, NewDatabase request) {
-        Limits defaults = new Limits(
-                ByteLimit.SIZE.json(services.initialValue().apply(DatabaseSetting.MAX_STORAGE_BYTES)),
-                ByteLimit.RATE.json(services.initialValue().apply(DatabaseSetting.MAX_WAL_RATE)));
         boolean isTemplate = request.target().database().equals(DatabaseNames.DEFAULT_TEMPLATE);
         // Several clients may log in at once, and each of them completes the same creation.
         Attributes attributes = new Attributes(Optional.of("login"), isTemplate, true);
         return new Wanted(
-                with(request, lowerLimits(widest.limits(), defaults)),
+                with(request, lowerLimits(widest.limits(), services.defaultLimits())),
                 widest.addresses(),
                 attributes,
                 Optional.empty(),
@@ -203,7 +199,9 @@ final class CreateBySql {
                 .thenCompose(planned -> services.sharing()
                         .ofNew(caller, wanted.owner(), template)
                         .thenCompose(roles -> withTemplate(
-                                        roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
+                                        services,
+                                        roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()),
+                                        template)
                                 .thenCompose(spec -> store(wanted, spec, roles))));
     }
 
@@ -212,7 +210,8 @@ final class CreateBySql {
         return spec.with(StoredSettings.with(spec.tunables(), DatabaseSetting.SHARED_ROLES, "true"));
     }
 
-    private CompletionStage<DatabaseSpec> withTemplate(DatabaseSpec spec, Optional<DatabaseRow> template) {
+    static CompletionStage<DatabaseSpec> withTemplate(
+            OperationServices services, DatabaseSpec spec, Optional<DatabaseRow> template) {
         return template.map(row -> services.sources()
                         .locate(Action.BRANCH, row, Moment.NOW, From.AT)
                         .thenApply(source -> spec.withFrom(Copy.ofTemplate(source))))

@@ -85,7 +85,7 @@ final class CreateDatabase {
 
     /** Checks the settings and chooses the Safekeeper group. It stores nothing. */
     CompletionStage<Planned> plan(Caller caller, Tenant tenant, NewDatabase request, Optional<DatabaseRow> parent) {
-        SettingRules rules = new SettingRules(services, caller);
+        SettingRules rules = new SettingRules(services, caller.apiKey());
         String name = request.target().database();
         return services.keptLimit()
                 .requireRoom(catalog, tenant, name)

@@ -19,7 +19,7 @@ final class DatabaseNames {
         return SiblingRows.MAINTENANCE.contains(name) || name.equals(EMPTY_TEMPLATE);
     }
 
-    static void require(Caller caller, String name) {
+    static void requireValid(String name) {
         if (!ObjectName.isValid(name)) {
             throw refusal(Refused.Kind.INVALID_NAME, name, "the new name is invalid: " + ObjectName.RULE);
         }
@@ -30,6 +30,10 @@ final class DatabaseNames {
                     name,
                     "the name \"" + name + "\" is reserved for the " + holder + ": choose another");
         }
+    }
+
+    static void require(Caller caller, String name) {
+        requireValid(name);
         switch (caller) {
             case Caller.Key holder -> {
                 // The key's holder could otherwise put a role into each database that the tenant creates later.

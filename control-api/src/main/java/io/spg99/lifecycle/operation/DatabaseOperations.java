@@ -78,6 +78,12 @@ public final class DatabaseOperations {
         return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
     }
 
+    /** @deprecated these steps check no rights and record nothing; use the operations */
+    @Deprecated
+    public UncheckedSteps steps() {
+        return new UncheckedSteps(services);
+    }
+
     public RoleSharing roles() {
         return services.sharing();
     }

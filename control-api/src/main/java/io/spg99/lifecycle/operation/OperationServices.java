@@ -14,9 +14,12 @@ import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.role.RoleServers;
+import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.thread.Delay;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -75,16 +78,21 @@ public record OperationServices(
     <T> CompletionStage<T> inDatabase(Tenant tenant, DatabaseSpec database, OwnerSessions.Work<T> work) {
         return catalog.allowedAddresses()
                 .of(database.databaseId())
-                .thenCompose(allowed -> ownerSessions
-                        .run(
-                                tenant,
-                                database.name(),
-                                allowed.stream()
-                                        .findFirst()
-                                        .map(range -> NetUtil.createInetAddressFromIpAddressString(
-                                                range.replaceFirst("/.*", ""))),
-                                work)
-                        .orTimeout(STATEMENT_LIMIT_MINUTES, TimeUnit.MINUTES));
+                .thenCompose(allowed -> inDatabase(tenant, database.name(), allowed, work));
+    }
+
+    <T> CompletionStage<T> inDatabase(
+            Tenant tenant, String database, List<String> allowed, OwnerSessions.Work<T> work) {
+        Optional<InetAddress> client = allowed.stream()
+                .findFirst()
+                .map(range -> NetUtil.createInetAddressFromIpAddressString(range.replaceFirst("/.*", "")));
+        return ownerSessions.run(tenant, database, client, work).orTimeout(STATEMENT_LIMIT_MINUTES, TimeUnit.MINUTES);
+    }
+
+    Limits defaultLimits() {
+        return new Limits(
+                ByteLimit.SIZE.json(initialValue.apply(DatabaseSetting.MAX_STORAGE_BYTES)),
+                ByteLimit.RATE.json(initialValue.apply(DatabaseSetting.MAX_WAL_RATE)));
     }
 
     Sources sources() {

@@ -47,7 +47,7 @@ record RenameDatabase(OperationServices services, String to) {
                         }));
     }
 
-    private CompletionStage<Done> renameWhenUnused(DatabaseRow database) {
+    CompletionStage<Done> renameWhenUnused(DatabaseRow database) {
         String id = database.spec().databaseId();
         String old = database.spec().name();
         // A plan does not count these, so each rename would give the account one more database.

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Checks the settings that a request names against their declarations, and derives the others. */
-record SettingRules(OperationServices services, Caller caller) {
+record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
 
     /** The settings of a new database. */
     record Initial(Profile size, Tunables tunables, List<String> addresses) {
@@ -110,9 +110,8 @@ record SettingRules(OperationServices services, Caller caller) {
 
     /** A session names no guarded setting itself. */
     private void require(Guard guard, String subject) {
-        caller.apiKey()
-                .ifPresent(key -> Rights.require(
-                        key, Permission.parse(guard.permission()).orElseThrow(), subject + " " + guard.effect()));
+        apiKey.ifPresent(key -> Rights.require(
+                key, Permission.parse(guard.permission()).orElseThrow(), subject + " " + guard.effect()));
     }
 
     private static void requireParentsValue(DatabaseSetting setting, DatabaseView parent, String value) {
@@ -126,7 +125,7 @@ record SettingRules(OperationServices services, Caller caller) {
     }
 
     private void requireMayRaise(DatabaseSetting setting, String before, String after) {
-        Optional<ApiKey> limited = caller.apiKey().filter(key -> key.tenantId().isPresent());
+        Optional<ApiKey> limited = apiKey.filter(key -> key.tenantId().isPresent());
         if (setting.is(Trait.TENANTS_ONLY_LOWER)
                 && limited.isPresent()
                 && setting.type().isLower(before, after)) {

@@ -14,12 +14,13 @@ final class QuickRun {
     static final int TOTAL_SECONDS = 660;
     static final int REPEATED_SECONDS = 40;
 
-    /** These check the layers, the manual, the metrics and the rules for tests, which any change can break. */
+    /** These check the layers, the signatures, the manual, the metrics and the rules for tests, which any change can break. */
     static final Set<String> WHOLE_PROJECT = Set.of(
             "ArchitectureTest",
             "CiCoverageTest",
             "ManualTest",
             "MonitoringFilesTest",
+            "PublicSignaturesTest",
             "ReferencePagesTest",
             "WaitLimitsTest");
 

@@ -161,6 +161,12 @@ public final class PoolsChild {
                         + " s. The database's last_error, which 'spg99 db show' prints, has the cause.");
     }
 
+    /** @deprecated use {@link #refuseAfterFailedWake(Existing, boolean)}, which does not depend on a message's words */
+    @Deprecated
+    public void refuseAfterFailedWake(Existing database) {
+        refuseAfterFailedWake(database, database.lastError().orElse("").contains(missingBuild(database)));
+    }
+
     /** Refuses the clients that wait now. Later clients try another wake. */
     public void refuseForLackOfRoom(Existing database, GenerationEvent.AwaitsRoom cause) {
         refuse(
@@ -186,6 +192,14 @@ public final class PoolsChild {
     /** Like {@link #refuseUnrecoverable}, when a missing build is why the seal of a recovery has failed. */
     public void refuseWithoutBuild(Existing database) {
         refuseUntilRepaired(database, missingBuild(database), "run 'spg99 postgres add'");
+    }
+
+    /** @deprecated use {@link #refuseWithoutBuild}, which does not depend on a message's words */
+    @Deprecated
+    public void refuseIfBuildIsMissing(Existing database, String failure) {
+        if (failure.contains(missingBuild(database))) {
+            refuseWithoutBuild(database);
+        }
     }
 
     private String missingBuild(Existing database) {

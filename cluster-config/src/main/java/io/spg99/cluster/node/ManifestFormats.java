@@ -26,6 +26,9 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
 
     private static final String READS_VERSION_2 = Feature.HISTORY.format().role();
 
+    /** This format needs no version of the catalog, because an older program can still run on its objects. */
+    static final String READS_FORMAT_10 = "reads-format-10";
+
     /** An older member that has left may only be restarting. */
     static final Duration RESTART_TIME = Duration.ofMinutes(10);
 
@@ -90,6 +93,11 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
     /** Returns true if history may be deleted, and WAL compressed. It waits for an older member that may only be restarting. */
     boolean allowsDeletion() {
         return get() == ManifestFormat.VERSION_2_IF_LARGE;
+    }
+
+    /** Returns true if a repair may replace a manifest. An older collector would delete what a server reads of it. */
+    boolean allowsReplacement() {
+        return members.get().stream().allMatch(roles -> roles.contains(READS_FORMAT_10));
     }
 
     /** Returns whether the setting allows patches. They also need the consent of {@link PatchGate}. */

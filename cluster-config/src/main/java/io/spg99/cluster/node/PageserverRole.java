@@ -109,20 +109,21 @@ final class PageserverRole {
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);
         Inspector inspector = new Inspector(
-                storage.objects(),
-                cache,
-                uploader,
-                new RepairServers(
-                        storage.binaries(),
-                        storage.user(),
-                        images,
-                        identity,
-                        library,
-                        postgres.resolve("repair"),
-                        settings,
-                        formats),
-                postgres.resolve("repair-objects"),
-                new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING));
+                        storage.objects(),
+                        cache,
+                        uploader,
+                        new RepairServers(
+                                storage.binaries(),
+                                storage.user(),
+                                images,
+                                identity,
+                                library,
+                                postgres.resolve("repair"),
+                                settings,
+                                formats),
+                        postgres.resolve("repair-objects"),
+                        new Inspector.Pace(config.getBytes("spg99.scrub.rate"), Verifier.SETTLING))
+                .replacingSnapshotsIf(formats::allowsReplacement);
         PageserverInspections inspections = new PageserverInspections(
                 inspector, new SystemRecordCheck(storage.objects(), system, system.recovery()));
         node.spawn(

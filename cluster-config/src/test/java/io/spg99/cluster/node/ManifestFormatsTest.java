@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.storage.snapshot.ManifestFormat;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -62,5 +63,14 @@ class ManifestFormatsTest {
         now = now.plusSeconds(1);
         assertEquals(ManifestFormat.VERSION_2_IF_LARGE, given(List.of(NEW, NEW)));
         assertEquals(ManifestFormat.VERSION_1, given(List.of(NEW, OLD)));
+    }
+
+    @Test
+    void aRepairReplacesAManifestOnlyIfAllMembersHaveFormatTen() {
+        Set<String> current = Set.of(ManifestFormats.READS_FORMAT_10);
+
+        assertTrue(new ManifestFormats(InstantSource.system(), 3, () -> List.of(current, current)).allowsReplacement());
+        assertFalse(new ManifestFormats(InstantSource.system(), 3, () -> List.of(current, Set.of("reads-format-9")))
+                .allowsReplacement());
     }
 }

@@ -14,6 +14,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.retention.Fallback;
+import io.spg99.storage.retention.FallbackSearch;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.DamageMarks;
@@ -215,7 +216,7 @@ final class DatabaseCheck {
     }
 
     private Optional<Fallback> fallback(TimelineBase timeline, Manifest chosen) throws IOException {
-        return Fallback.from(bucket, timeline, chosen, new SnapshotDamage(bucket, this::suspects));
+        return new FallbackSearch(bucket, timeline, new SnapshotDamage(bucket, this::suspects)).best(chosen);
     }
 
     private Set<String> suspects(Manifest manifest) throws IOException {

@@ -7,10 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.Fallback;
 import io.spg99.storage.snapshot.CommitSummaries;
 import io.spg99.storage.snapshot.DamageMarks;
+import io.spg99.storage.snapshot.LayerRebuild;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.StoredLayer;
 import io.spg99.testing.rules.Seed;
@@ -236,7 +240,7 @@ class LostSnapshotsTest {
         loseSummaries();
         timelines.objects.delete(layer);
         String remedies = repair();
-        assertTrue(remedies.contains("no snapshot in this bucket needs the others"), remedies);
+        assertTrue(remedies.contains("no snapshot in this bucket has data in the others"), remedies);
 
         flip(copy.directory.resolve(layer), 0.65);
         assertEquals(List.of(), copy.pass(List.of(database.stored()), Duration.ofDays(7)));
@@ -245,5 +249,75 @@ class LostSnapshotsTest {
         copy.objects.delete(layer);
         List<String> problems = copy.pass(List.of(database.stored()), Duration.ofDays(7));
         assertEquals(layer + ": it is damaged in the copy, and the source has no intact original", problems.getFirst());
+    }
+
+    @Test
+    void anEarlierSnapshotWithDamageOfItsOwnStillReplacesAMissingLayer() throws IOException {
+        String shared = newestLayer();
+        write(database.rows().rewrite("other", 1, 10, 7));
+        database.write(database.rows().rewrite("other", 1, 10, 8), uploader, Optional.empty());
+        timelines.objects.delete(store.manifests() + store.names().getFirst());
+        timelines.objects.putIfAbsent("timelines/" + database.base.timeline() + "/trimmed", new byte[0]);
+        timelines.objects.delete(newestLayer());
+        flip(bucket.resolve(shared), 0.5);
+
+        assertEquals(Set.of("item"), database.readBranch(now()).keySet());
+    }
+
+    @Test
+    void aVisibilityMapThatWasAbsentDuringADeletionDoesNotComeBack() throws Exception {
+        String map = database.ask(
+                "CREATE TABLE seen WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 4000) AS id",
+                "CREATE INDEX ON seen (id)",
+                "VACUUM seen",
+                "SELECT pg_relation_filepath('seen') || '_vm'");
+        database.sleep(uploader, worker);
+        Path layer = bucket.resolve(newestLayer());
+        byte[] intact = Files.readAllBytes(layer);
+        rebuildWithout(map, layer);
+        String[] indexOnlyCount = {
+            "SET enable_seqscan = off", "SET enable_bitmapscan = off", "SELECT count(*) FROM seen WHERE id > 0"
+        };
+
+        database.ask("DELETE FROM seen WHERE id <= 1200", "SELECT 1");
+        database.sleep(uploader, worker);
+        Files.write(layer, intact);
+
+        write(database.rows().rewrite("other", 1, 1, 7));
+        ModelDatabase branch = database.branch(now());
+        assertEquals("2800", branch.ask(indexOnlyCount));
+        assertEquals("2800", database.ask(indexOnlyCount));
+        branch.purge();
+    }
+
+    /** Stores the newest layer as a repair would that has no source for one file. */
+    private void rebuildWithout(String path, Path layer) throws IOException {
+        Manifest all = store.newest().orElseThrow();
+        Manifest others = new Manifest(
+                all.timeline(),
+                all.systemIdentifier(),
+                all.segmentSize(),
+                all.image(),
+                all.generation(),
+                all.redo(),
+                all.end(),
+                all.madeAtMillis(),
+                all.layers(),
+                all.directories(),
+                all.files().stream().filter(file -> !file.path().equals(path)).toList());
+        ObjectStore empty = new LocalObjectStore(timelines.root.resolve("empty"));
+        LayerRebuild rebuild =
+                new LayerRebuild(StoredLayer.of(empty, all).getLast(), range -> new byte[0], List.of(all));
+        rebuild.useReplay(others, new SnapshotReader(store, all, timelines.images.files(all.image())));
+        Path rebuilt = timelines.root.resolve("rebuilt");
+        assertEquals(0, rebuild.write(rebuilt).orElseThrow().lost());
+        timelines.objects.replace(bucket.relativize(layer).toString(), rebuilt);
+        assertEquals(
+                1,
+                StoredLayer.of(timelines.objects, all)
+                        .getLast()
+                        .state(true)
+                        .absent()
+                        .cardinality());
     }
 }

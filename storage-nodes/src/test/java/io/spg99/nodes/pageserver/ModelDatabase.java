@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.IntegrityReport;
@@ -14,6 +16,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -144,6 +147,15 @@ final class ModelDatabase {
             kill();
         }
         return errors;
+    }
+
+    /** Runs statements that change no row of the model, and returns the value of the last. */
+    String ask(String... statements) throws SQLException {
+        assertEquals(Optional.empty(), wake());
+        try (Connection connection = writers.orElseThrow().connect()) {
+            Workload.run(connection, Arrays.copyOf(statements, statements.length - 1));
+            return Workload.ask(connection, statements[statements.length - 1]);
+        }
     }
 
     ModelDatabase branch(Moment moment) throws IOException {

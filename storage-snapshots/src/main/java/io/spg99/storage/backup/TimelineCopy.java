@@ -305,9 +305,10 @@ final class TimelineCopy {
     /** A repair has replaced this manifest in the source. The copy keeps its own, unless that one is damaged here too. */
     private void replaceIfBetter(String name) throws IOException {
         Manifest own = new SnapshotStore(transfers.target(), timeline).read(name);
-        if (new SnapshotDamage(transfers.target(), SnapshotDamage.Suspects.NONE).isBetter(snapshots.read(name), own)) {
-            transfers.replace(snapshots.manifests() + name);
+        if (new SnapshotDamage(transfers.target()).isBetter(snapshots.read(name), own)) {
+            // The twin is first, because only the manifest tells the next pass that this is not done.
             transfers.replace(snapshots.copies() + name);
+            transfers.replace(snapshots.manifests() + name);
         }
     }
 

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -410,6 +411,29 @@ final class BlockFetcher {
         return null;
     }
 
+    /**
+     * Returns the numbers, within a fill, of the empty pages of visibility maps. Such a page may stand for a lost one that
+     * comes back later, with bits that PostgreSQL saw no need to clear. So it counts as changed: the cache keeps it, and the
+     * next snapshot records it as empty.
+     */
+    private BitSet emptyVisibilityPages(Fill fill, ByteBuffer content) {
+        BitSet empty = new BitSet();
+        int first = 0;
+        for (Piece piece : fill.pieces) {
+            if (map.file(piece.file()).fork() == RelationFile.Fork.VISIBILITY_MAP) {
+                ByteBuffer zeros = ByteBuffer.allocate(RelationFile.BLOCK);
+                for (int i = first; i < first + piece.count(); i++) {
+                    empty.set(
+                            i,
+                            zeros.equals(
+                                    content.slice(content.position() + i * RelationFile.BLOCK, RelationFile.BLOCK)));
+                }
+            }
+            first += piece.count();
+        }
+        return empty;
+    }
+
     private void start(Fill fill) {
         int count = fill.count;
         Need need = fill.owner;
@@ -421,20 +445,24 @@ final class BlockFetcher {
             fills.computeIfAbsent(piece.file(), key -> new ArrayList<>(1)).add(new Filling(piece, fill));
         }
         int others = requestsInFlight++;
+        BitSet changed = new BitSet();
         long began = System.nanoTime();
         BLOCKS_OF_PROCESS.addAndGet(count);
         Piece.read(fill.pieces, map, source, settings.attemptLimit())
                 .thenApply(content -> {
                     long nanos = System.nanoTime() - began;
+                    changed.or(emptyVisibilityPages(fill, content));
                     store(fill, content);
                     return nanos;
                 })
                 .whenComplete((nanos, e) -> {
                     BLOCKS_OF_PROCESS.addAndGet(-count);
-                    int outcome = e == null ? PresenceMap.READABLE : PresenceMap.MISSING;
+                    int number = 0;
                     for (Piece piece : fill.pieces) {
                         for (int block = piece.first(); block < piece.end(); block++) {
-                            map.change(piece.file(), block, PresenceMap.FILLING, outcome);
+                            int filled = changed.get(number++) ? PresenceMap.DIRTY_UNUSED : PresenceMap.READABLE;
+                            map.change(
+                                    piece.file(), block, PresenceMap.FILLING, e == null ? filled : PresenceMap.MISSING);
                         }
                     }
                     loop.submit(() -> {

@@ -49,7 +49,11 @@ final class PassingReads {
      * thread.
      */
     Optional<CompletionStage<ByteBuffer>> read(Piece block) {
-        if (map.state(block.file(), block.first()) != PresenceMap.MISSING || evictor.hasRoom() || isRepeated(block)) {
+        // An empty page of a visibility map must stay in the cache, as BlockFetcher explains.
+        if (map.file(block.file()).fork() == RelationFile.Fork.VISIBILITY_MAP
+                || map.state(block.file(), block.first()) != PresenceMap.MISSING
+                || evictor.hasRoom()
+                || isRepeated(block)) {
             return Optional.empty();
         }
         long began = System.nanoTime();

@@ -82,6 +82,11 @@ public final class SealProtocol {
 
     private SnapshotDamage.Suspects suspects = SnapshotDamage.Suspects.NONE;
 
+    /** The earlier start has damage too, so a replay over it may fail where one over the later snapshot does not. */
+    private volatile boolean fallbackIsDamaged;
+
+    private volatile boolean fallbackFailed;
+
     /** This attempt has put the origin. */
     private boolean won;
 
@@ -247,6 +252,11 @@ public final class SealProtocol {
                 return Optional.empty();
             }
             pins.unpin(child, source.timeline(), attempt);
+            if (fallbackIsDamaged && !fallbackFailed && !Thread.currentThread().isInterrupted()) {
+                fallbackFailed = true;
+                incomplete.clear();
+                return Optional.empty();
+            }
             throw e instanceof MissingWalException || e instanceof DamagedWalException
                     ? damaged(String.valueOf(e.getMessage()))
                     : e;
@@ -259,8 +269,8 @@ public final class SealProtocol {
 
     /** If nothing can replace a damaged snapshot, the new timeline at least gets its other blocks. */
     private Pins.Outcome pinIfUsable(Manifest start, long attempt) throws IOException {
-        Future<Optional<Fallback>> search =
-                start(() -> Fallback.from(objects, source, start, new SnapshotDamage(objects, suspects)));
+        FallbackSearch fallbacks = new FallbackSearch(objects, source, new SnapshotDamage(objects, suspects));
+        Future<Optional<Fallback>> search = start(() -> fallbackFailed ? Optional.empty() : fallbacks.best(start));
         Pins.Outcome outcome = pins.pin(child, start, attempt);
         Optional<Fallback> fallback = outcome == Pins.Outcome.PINNED ? Blocking.await(search) : Optional.empty();
         if (fallback.isEmpty()) {
@@ -271,6 +281,7 @@ public final class SealProtocol {
                 child,
                 Collections.min(fallback.get().missing()));
         incomplete.addAll(fallback.get().skipped());
+        fallbackIsDamaged = !fallbacks.isIntact(fallback.get());
         pins.unpin(child, source.timeline(), attempt);
         return Pins.Outcome.GONE;
     }

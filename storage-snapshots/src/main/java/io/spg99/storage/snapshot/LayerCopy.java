@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /** One copy of a layer, and which of its groups are intact. For one thread; methods block. */
 final class LayerCopy {
@@ -26,6 +27,9 @@ final class LayerCopy {
     private final BitSet verified = new BitSet();
     /** The groups that can be decompressed, but whose checksum was lost with the index. */
     private final BitSet plausible = new BitSet();
+
+    /** The groups after a damaged one that may exist, but cannot be found without the index. */
+    private final BitSet unreached = new BitSet();
 
     private final BitSet absent = new BitSet();
     private final boolean decompresses;
@@ -84,29 +88,45 @@ final class LayerCopy {
         }
     }
 
-    /** A zstd frame tells its own length, so the groups can be found up to the first one that is damaged. */
+    /** A zstd frame tells its own length, and the rest of the index may tell that of a damaged one. */
     private void findFrames(ByteBuffer entries) throws IOException {
         offsets[0] = LayerFormat.HEADER;
         BitSet withTrailer = new BitSet();
-        int group = 0;
-        for (; group < groups; group++) {
+        long afterGroups = offsets[0];
+        for (int group = 0; group < groups; group++) {
+            int entryEnd = (group + 1) * LayerFormat.INDEX_ENTRY;
             Optional<byte[]> found = groupAt(group);
             if (found.isEmpty()) {
+                int length = entryEnd <= entries.limit() ? entries.getInt(entryEnd - LayerFormat.INDEX_ENTRY) : 0;
+                offsets[group + 1] = offsets[group] + Math.clamp(length, 0, LayerFormat.LONGEST_GROUP);
+                if (length > 0 && group + 1 < groups && groupAt(group + 1).isPresent()) {
+                    continue;
+                }
+                unreached.set(group + 1, groups, hasFrameAfter(offsets[group]));
                 break;
             }
             byte[] stored = found.get();
             offsets[group + 1] = offsets[group] + stored.length;
             checksums[group] = LayerFormat.crc(stored, 0, stored.length);
-            int entryEnd = (group + 1) * LayerFormat.INDEX_ENTRY;
+            afterGroups = offsets[group + 1];
             boolean matches = entryEnd <= entries.limit()
                     && LayerFormat.agree(checksums[group], entries.getInt(entryEnd - Integer.BYTES));
             (matches ? verified : plausible).set(group);
             withTrailer.set(group, hasTrailer(group, stored));
             findAbsent(group, stored);
         }
-        if (!withTrailer.isEmpty() && !isAnotherLayer(offsets[group])) {
+        if (!withTrailer.isEmpty() && !isAnotherLayer(afterGroups)) {
             verified.or(withTrailer);
         }
+    }
+
+    /** Returns false if the copy ends within the group at this offset. */
+    private boolean hasFrameAfter(long offset) throws IOException {
+        ByteBuffer rest =
+                ByteBuffer.wrap(read(offset + 1, LayerFormat.LONGEST_GROUP)).order(ByteOrder.LITTLE_ENDIAN);
+        return rest.limit() == LayerFormat.LONGEST_GROUP
+                || IntStream.rangeClosed(0, rest.limit() - Integer.BYTES)
+                        .anyMatch(at -> rest.getInt(at) == Zstd.magicNumber());
     }
 
     private Optional<byte[]> groupAt(int group) throws IOException {
@@ -159,7 +179,7 @@ final class LayerCopy {
     /** Lets the index of another copy prove the groups whose checksums this one has lost. */
     void verifyWith(LayerCopy other) throws IOException {
         for (int group = 0; group < groups && other.index.isPresent(); group++) {
-            if (isUnproven(group) && other.index.get().matches(group, stored(group))) {
+            if (plausible.get(group) && other.index.get().matches(group, stored(group))) {
                 verified.set(group);
             }
         }
@@ -179,6 +199,9 @@ final class LayerCopy {
     }
 
     private byte[] read(long offset, int length) throws IOException {
+        if (offset >= layer.bytes()) {
+            return new byte[0];
+        }
         long end = Math.min(offset + length, layer.bytes());
         if (offset < windowStart || end > windowStart + window.length) {
             windowStart = offset;
@@ -207,9 +230,9 @@ final class LayerCopy {
         return verified.get(group);
     }
 
-    /** Returns true for a group that can be decompressed, but that no checksum proves. */
+    /** Returns true for a group that may be intact, but that no checksum proves. */
     boolean isUnproven(int group) {
-        return plausible.get(group) && !verified.get(group);
+        return unreached.get(group) || (plausible.get(group) && !verified.get(group));
     }
 
     /** Returns false if the layer is as a snapshot has stored it. A repair that leaves blocks out pads the last group. */

@@ -105,7 +105,8 @@ final class LayerFormat {
 
     /** Returns a group as it is stored, with a skippable frame of {@code extra} bytes if that is not zero. */
     static byte[] stored(int group, byte[] frame, int extra) {
-        ByteBuffer stored = buffer(frame.length + extra).put(frame);
+        ByteBuffer stored = ByteBuffer.allocate(frame.length + extra).order(ByteOrder.LITTLE_ENDIAN);
+        stored.put(frame);
         if (extra > 0) {
             stored.putInt(SKIPPABLE_MAGIC).putInt(extra - SKIPPABLE_HEADER);
         }

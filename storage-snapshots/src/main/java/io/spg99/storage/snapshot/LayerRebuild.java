@@ -46,6 +46,9 @@ public final class LayerRebuild {
     /** The positions of the blocks that no copy has. */
     private final BitSet uncopied = new BitSet();
 
+    /** The absent blocks of maps. An older program may have relied on their zeros, so their bits may be out of date. */
+    private final BitSet emptied = new BitSet();
+
     private @Nullable ReplayedBlocks replayed;
     private @Nullable LostBases bases;
 
@@ -66,13 +69,13 @@ public final class LayerRebuild {
         }
         for (Manifest user : users) {
             for (StoredLayer.Use use : layer.uses(user)) {
-                if (use.run().first() < 0 || !use.file().isMap()) {
-                    needed.set(
-                            use.run().position(),
-                            use.run().position() + use.run().count());
-                }
+                SnapshotFile.Run run = use.run();
+                (run.first() >= 0 && use.file().isMap() ? emptied : needed)
+                        .set(run.position(), run.position() + run.count());
             }
         }
+        emptied.and(copies.getFirst().absent());
+        uncopied.or(emptied);
     }
 
     private static boolean has(LayerCopy copy, int position) {
@@ -191,14 +194,15 @@ public final class LayerRebuild {
         for (LayerCopy copy : copies) {
             byte[] copied = copy.isVerified(group) ? copy.blocks(group) : new byte[0];
             for (int at = 0; at < copied.length; at += Blocks.SIZE) {
-                if (LayerFormat.isZeros(blocks, at)) {
+                if (LayerFormat.isZeros(blocks, at) && !emptied.get(group * LayerFormat.GROUP + at / Blocks.SIZE)) {
                     System.arraycopy(copied, at, blocks, at, Blocks.SIZE);
                 }
             }
         }
         for (int at = 0; at < blocks.length; at += Blocks.SIZE) {
             int position = group * LayerFormat.GROUP + at / Blocks.SIZE;
-            Optional<byte[]> block = uncopied.get(position) ? fromReplay(position) : Optional.empty();
+            Optional<byte[]> block =
+                    uncopied.get(position) && !emptied.get(position) ? fromReplay(position) : Optional.empty();
             if (block.isPresent()) {
                 System.arraycopy(block.get(), 0, blocks, at, Blocks.SIZE);
             }

@@ -133,7 +133,7 @@ final class LayerWriter implements Closeable {
         for (byte[] frame : frames) {
             byte[] stored = LayerFormat.stored(index.size() / LayerFormat.INDEX_ENTRY, frame, LayerFormat.TRAILER);
             out.write(stored);
-            ByteBuffer entry = LayerFormat.buffer(LayerFormat.INDEX_ENTRY);
+            ByteBuffer entry = ByteBuffer.allocate(LayerFormat.INDEX_ENTRY).order(ByteOrder.LITTLE_ENDIAN);
             entry.putInt(stored.length).putInt(LayerFormat.crc(stored, 0, stored.length));
             index.write(entry.array());
             written += stored.length;

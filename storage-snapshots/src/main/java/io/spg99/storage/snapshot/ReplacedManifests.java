@@ -3,6 +3,7 @@ package io.spg99.storage.snapshot;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +22,7 @@ public record ReplacedManifests(SnapshotStore store) {
 
     /** Returns the record for a manifest that is about to be replaced. */
     public byte[] encode(Manifest old, Manifest replacement) throws IOException {
-        Set<String> keys = new HashSet<>(read(key(SnapshotStore.name(old))));
+        Set<String> keys = new HashSet<>(read(key(SnapshotStore.name(old)), List.of()));
         keys.addAll(store.ownKeys(old.layers(), old.tableObjects()));
         keys.addAll(store.ownKeys(replacement.layers(), replacement.tableObjects()));
         return new Pin(keys, Optional.empty()).encode();
@@ -33,7 +34,7 @@ public record ReplacedManifests(SnapshotStore store) {
         for (String key : layers) {
             if (isOne(key) && manifests.contains(key.substring(key("").length()))) {
                 kept.add(key);
-                kept.addAll(read(key));
+                kept.addAll(read(key, layers));
             }
         }
         return kept;
@@ -43,11 +44,13 @@ public record ReplacedManifests(SnapshotStore store) {
         return key.startsWith(key(""));
     }
 
-    private Set<String> read(String key) throws IOException {
+    private Collection<String> read(String key, List<String> ifDamaged) throws IOException {
         try (InputStream in = store.objects().open(key)) {
             return Pin.decode(key, in.readAllBytes()).objects();
-        } catch (FileNotFoundException | CorruptSnapshotException e) {
+        } catch (FileNotFoundException e) {
             return Set.of();
+        } catch (CorruptSnapshotException e) {
+            return ifDamaged;
         }
     }
 }

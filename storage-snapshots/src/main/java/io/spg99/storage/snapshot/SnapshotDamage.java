@@ -34,8 +34,13 @@ public final class SnapshotDamage {
     private final Suspects suspects;
     private final Set<TimelineId> listed = new HashSet<>();
     private final Set<String> stored = new HashSet<>();
-    private final Set<String> marked = new HashSet<>();
+    private final Set<String> suspected = new HashSet<>();
+    private final Set<String> asked = new HashSet<>();
     private final Map<String, StoredLayer.State> states = new HashMap<>();
+
+    public SnapshotDamage(ObjectStore objects) {
+        this(objects, Suspects.NONE);
+    }
 
     public SnapshotDamage(ObjectStore objects, Suspects suspects) {
         this.objects = objects;
@@ -44,6 +49,14 @@ public final class SnapshotDamage {
 
     /** Returns the keys of the objects that are missing, or of which the snapshot needs a part that cannot be read. */
     public Set<String> objectsOf(Manifest manifest) throws IOException {
+        if (asked.add(manifest.timeline() + "/" + SnapshotStore.name(manifest))) {
+            suspected.addAll(suspects.in(manifest));
+        }
+        return knownObjectsOf(manifest);
+    }
+
+    /** Does the same without asking for further suspects. */
+    public Set<String> knownObjectsOf(Manifest manifest) throws IOException {
         Set<String> keys = new TreeSet<>();
         for (String key : examined(manifest)) {
             if (!stored.contains(key) || !lostIn(key, manifest).isEmpty()) {
@@ -75,16 +88,16 @@ public final class SnapshotDamage {
 
     private List<String> examined(Manifest manifest) throws IOException {
         List<String> keys = new ArrayList<>();
-        Set<String> suspected = suspects.in(manifest);
+
         for (StoredObject object : new SnapshotStore(objects, manifest.timeline()).objectsOf(manifest)) {
             String key = object.key();
             TimelineId owner = PageKeys.timelineOf(key);
             if (listed.add(owner)) {
                 List<String> listing = objects.list(new SnapshotStore(objects, owner).layers());
                 stored.addAll(listing);
-                marked.addAll(DamageMarks.in(listing));
+                suspected.addAll(DamageMarks.in(listing));
             }
-            if (!stored.contains(key) || marked.contains(key) || suspected.contains(key) || states.containsKey(key)) {
+            if (!stored.contains(key) || suspected.contains(key)) {
                 keys.add(key);
             }
         }
@@ -92,7 +105,7 @@ public final class SnapshotDamage {
     }
 
     /** Returns the blocks that the snapshot cannot read because of one of its objects, by the path of their file. */
-    public Map<String, BitSet> lostIn(String key, Manifest manifest) throws IOException {
+    private Map<String, BitSet> lostIn(String key, Manifest manifest) throws IOException {
         Optional<StoredLayer> layer = StoredLayer.find(objects, manifest, key);
         if (layer.isPresent()) {
             StoredLayer.State state = states.get(key);

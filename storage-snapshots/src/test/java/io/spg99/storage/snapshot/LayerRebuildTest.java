@@ -329,4 +329,23 @@ class LayerRebuildTest {
 
         assertEquals("a replay gives other bytes than the layer had", refusal.getMessage());
     }
+
+    @Test
+    void theGroupsAfterADamagedOneOutlastTheRepairOfALayerWithoutItsIndex() throws IOException {
+        for (int lostBytes : List.of(1, LayerFormat.tail(32))) {
+            byte[] blocks = blocks(32);
+            Manifest manifest = store(blocks, 32);
+            assertEquals(32, readable(manifest, blocks));
+            LayerIndex index = store.indexes()
+                    .peek(store.indexOf(manifest.layers().getFirst()))
+                    .orElseThrow();
+            byte[] content = objects.content(keyOf(manifest));
+            content[(int) index.range(1, 1).offset()] ^= 0x10;
+            overwrite(manifest, Arrays.copyOf(content, content.length - lostBytes));
+
+            assertEquals(lostBytes == 1, rebuild(manifest, Optional.empty()).isPresent());
+
+            assertEquals(24, readable(manifest, blocks));
+        }
+    }
 }

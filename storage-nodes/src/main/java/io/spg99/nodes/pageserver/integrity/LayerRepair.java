@@ -22,6 +22,8 @@ import java.util.Optional;
  */
 record LayerRepair(RepairTools tools, List<StoredTimeline> timelines, StoredLayer layer, List<Manifest> users) {
 
+    private static final String CHANGED = "not rebuilt: somebody else has replaced it meanwhile";
+
     String run() throws IOException {
         try {
             return rebuild();
@@ -35,6 +37,10 @@ record LayerRepair(RepairTools tools, List<StoredTimeline> timelines, StoredLaye
     }
 
     private String rebuild() throws IOException {
+        StoredLayer.State before = layer.state(true);
+        if (before.isComplete()) {
+            return CHANGED;
+        }
         LayerRebuild rebuild = new LayerRebuild(layer, tools.cache(), users);
         String source = "rebuilt from its intact parts and the cache";
         String obstacle = "a replay does not give them";
@@ -54,6 +60,10 @@ record LayerRepair(RepairTools tools, List<StoredTimeline> timelines, StoredLaye
             obstacle = String.valueOf(e.getMessage());
         }
         Optional<LayerRebuild.Result> result = rebuild.write(tools.scratchFile());
+        // During the replays, an operator or another Pageserver may have stored more than this result has.
+        if (result.isPresent() && !layer.state(true).equals(before)) {
+            return CHANGED;
+        }
         if (result.isPresent()) {
             tools.replaceByScratchFile(layer.key());
         } else if (!tools.stored().contains(layer.key())) {
@@ -66,7 +76,7 @@ record LayerRepair(RepairTools tools, List<StoredTimeline> timelines, StoredLaye
         }
         return absent == 0
                 ? source
-                : "%s; %s, and no snapshot in this bucket needs the others".formatted(source, content);
+                : "%s; %s, and no snapshot in this bucket has data in the others".formatted(source, content);
     }
 
     private boolean restoreWhole(ReplayTarget target) throws IOException {

@@ -9,12 +9,13 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.OverlayStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.pages.PageKeys;
-import io.spg99.storage.retention.Fallback;
+import io.spg99.storage.retention.FallbackSearch;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.Pins;
+import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
@@ -75,7 +76,8 @@ final class LocalReplay {
                 .newestUpTo(SnapshotStore.endOf(first).plus(-1));
         return before.isEmpty()
                 ? first
-                : Fallback.from(bucket, timeline.base(), before.get())
+                : new FallbackSearch(bucket, timeline.base(), new SnapshotDamage(bucket))
+                        .intact(before.get())
                         .map(earlier -> earlier.skipped().getLast())
                         .orElse(first);
     }

@@ -2,9 +2,11 @@ package io.spg99.nodes.pageserver.integrity;
 
 import io.spg99.storage.integrity.StoredTimeline;
 import io.spg99.storage.retention.Fallback;
+import io.spg99.storage.retention.FallbackSearch;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.ObjectUser;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.ReplacedManifests;
 import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -35,6 +37,7 @@ final class SnapshotRenewal {
     private final StoredTimeline timeline;
     private final SnapshotStore store;
     private final SnapshotDamage damage;
+    private final FallbackSearch fallbacks;
 
     /** What was done, by the key of the damaged object. */
     private final Map<String, String> remedies = new HashMap<>();
@@ -44,7 +47,8 @@ final class SnapshotRenewal {
         this.tools = tools;
         this.timeline = timeline;
         this.store = new SnapshotStore(tools.bucket(), timeline.id());
-        this.damage = new SnapshotDamage(tools.bucket(), SnapshotDamage.Suspects.NONE);
+        this.damage = new SnapshotDamage(tools.bucket());
+        this.fallbacks = new FallbackSearch(tools.bucket(), timeline.base(), damage);
     }
 
     /** Returns what was done, by the key of the damaged object. */
@@ -98,7 +102,7 @@ final class SnapshotRenewal {
             Manifest old = newest();
             String name = SnapshotStore.name(old);
             Manifest made = replay.repeatUpTo(name).manifest();
-            SnapshotDamage both = new SnapshotDamage(replay.objects(), SnapshotDamage.Suspects.NONE);
+            SnapshotDamage both = new SnapshotDamage(replay.objects());
             if (!both.isBetter(made, old)) {
                 return false;
             }
@@ -121,13 +125,20 @@ final class SnapshotRenewal {
 
     private boolean deleteIfReplayable(String name) throws IOException {
         Manifest manifest = store.read(name);
-        if (Fallback.from(tools.bucket(), timeline.base(), manifest, damage).isEmpty() || tools.isHeld(store, name)) {
+        Optional<Fallback> fallback = fallbacks.intact(manifest);
+        if (fallback.isEmpty() || tools.isHeld(store, name)) {
+            return false;
+        }
+        tools.deleteManifest(store, name);
+        Optional<Manifest> start = fallback.get().start();
+        // A collector may have given up that start because it counted on this snapshot.
+        if (!(start.isPresent() ? store.has(start.get()) : new Pins(tools.bucket()).beginsOnImage(timeline.id()))) {
+            store.publishFirst(manifest);
             return false;
         }
         note(
                 damage.objectsOf(manifest),
                 "the snapshots that needed it are deleted, because an older one and the WAL give the same moments");
-        tools.deleteManifest(store, name);
         return true;
     }
 

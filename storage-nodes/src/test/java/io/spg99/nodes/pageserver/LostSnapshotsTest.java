@@ -175,6 +175,7 @@ class LostSnapshotsTest {
         repair();
 
         assertEquals(newest, store.newest().orElseThrow());
+        assertEquals(store.names(), store.namesBelow(new CommitSummaries(store).summaryPrefix()));
         assertEquals(Map.of(), database.read());
     }
 

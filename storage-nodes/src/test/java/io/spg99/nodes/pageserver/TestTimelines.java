@@ -252,7 +252,7 @@ final class TestTimelines implements AutoCloseable {
         public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
             try {
                 return super.read(ranges);
-            } catch (FileNotFoundException | EOFException e) {
+            } catch (FileNotFoundException e) {
                 CorruptSnapshotException damaged =
                         new CorruptSnapshotException(ranges.getFirst().key(), e.toString());
                 damaged.initCause(e);

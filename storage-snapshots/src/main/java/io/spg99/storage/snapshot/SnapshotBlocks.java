@@ -87,9 +87,9 @@ public final class SnapshotBlocks implements BlockSource {
     private ByteBuffer readNow(List<BlockRange> pieces) throws IOException {
         try {
             return ByteBuffer.wrap(snapshot.read(pieces));
-        } catch (CorruptSnapshotException e) {
+        } catch (CorruptSnapshotException | EOFException e) {
             throw new UnreadableBlocksException("blocks are damaged: first of them=" + pieces.getFirst(), e);
-        } catch (FileNotFoundException | EOFException e) {
+        } catch (FileNotFoundException e) {
             throw isOnlySource
                     ? new UnreadableBlocksException("blocks are missing: first of them=" + pieces.getFirst(), e)
                     : e;

@@ -1,5 +1,9 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.readthrough.RelationFile;
+import java.nio.ByteBuffer;
+import io.spg99.storage.readthrough.UnreadableBlocksException;
+import java.util.concurrent.CompletionStage;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -347,5 +351,17 @@ class LayerRebuildTest {
 
             assertEquals(24, readable(manifest, blocks));
         }
+    }
+
+
+    @Test
+    void aServerDoesNotRepeatTheReadOfATruncatedLayer() throws IOException {
+        Manifest manifest = golden(FORMAT_10);
+        overwrite(manifest, new byte[LayerFormat.HEADER]);
+
+        CompletionStage<ByteBuffer> read = new SnapshotBlocks(new SnapshotReader(store, manifest, directory), Runnable::run)
+                .read(RelationFile.parse(PATH).orElseThrow(), 0, 1);
+
+        assertEquals(UnreadableBlocksException.class, read.toCompletableFuture().exceptionNow().getClass());
     }
 }

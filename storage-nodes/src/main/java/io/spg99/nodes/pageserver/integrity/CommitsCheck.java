@@ -50,6 +50,10 @@ final class CommitsCheck {
             }
             return key;
         });
+        // If all summaries are lost, the timeline looks like one of a program that wrote none.
+        for (ManifestHeads.Head head : summaries.isEmpty() ? manifests : List.<ManifestHeads.Head>of()) {
+            pass.improve(tools -> rebuild(tools, commits.summaryPrefix() + head.name()));
+        }
         Parallel.map(store.namesBelow(commits.notablePrefix()), Pass.PARALLEL, name -> {
             String key = commits.notablePrefix() + name;
             pass.checkIfPresent(key, ObjectFormats.NOTABLE).ifPresent(problem -> report(key, problem));

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.integrity;
 
+import io.spg99.storage.replication.ReplicationException;
 import io.spg99.nodes.pageserver.RedoJob;
 import io.spg99.nodes.pageserver.SnapshotMaker;
 import io.spg99.storage.file.FileTree;
@@ -106,8 +107,13 @@ final class LocalReplay {
         WalHistory lineage = new WalArchive(bucket, timeline.id(), base.segmentSize())
                 .end(base, end)
                 .history();
-        Optional<Manifest> made = redo.advance(new RedoJob(base, timeline.image(), lineage.upTo(end), end, List.of()))
-                .newest();
+        Optional<Manifest> made;
+        try {
+            made = redo.advance(new RedoJob(base, timeline.image(), lineage.upTo(end), end, List.of()))
+                    .newest();
+        } catch (ReplicationException e) {
+            throw new IOException("the bucket lacks WAL before LSN " + end, e);
+        }
         return made.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new SnapshotReader(

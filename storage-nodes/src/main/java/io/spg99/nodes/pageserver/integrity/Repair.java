@@ -56,7 +56,7 @@ final class Repair {
                             renewals.put(damage.object(), "a repair can do more once all nodes are upgraded"));
         }
         for (Finding.Remedy improvement : verifier.improvements()) {
-            improvement.apply(tools);
+            attempt(improvement);
         }
         Map<String, String> moments = lacksBlocks() ? DamagedMoments.of(tools.bucket(), timelines) : Map.of();
         Set<String> left = damagedObjects();

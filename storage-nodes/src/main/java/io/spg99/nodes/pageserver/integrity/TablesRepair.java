@@ -22,8 +22,9 @@ record TablesRepair(RepairTools tools, List<StoredTimeline> timelines, List<Stor
     String run(String key) throws IOException {
         byte[] content = StoredTables.merge(key, users, List.of(tools.cache()));
         String obstacle = "a replay does not give them";
+        boolean copied = hasAll(content);
         try {
-            if (!hasAll(content)) {
+            if (!copied) {
                 content = withReplay(key, ReplayTarget.of(tools.bucket(), timelines, key));
             }
         } catch (InterruptedIOException e) {
@@ -34,7 +35,7 @@ record TablesRepair(RepairTools tools, List<StoredTimeline> timelines, List<Stor
         if (hasAll(content)) {
             tools.replace(key, content);
             tools.replace(TableObject.copyKey(key), content);
-            return "rebuilt from its copy, the cache, or an older snapshot and the WAL";
+            return copied ? "rebuilt from its copy or the cache" : RepairTools.REPLAYED;
         }
         for (StoredTables user : users) {
             if (user.gainsFrom(content, key)) {

@@ -158,7 +158,7 @@ final class WalCheck {
                         served ? Effect.BACKUP : Effect.HISTORY),
                 tools -> served
                         ? fetchAgain(tools, entry)
-                        : "no other copy of this WAL exists; the report ends when it leaves the history");
+                        : "only a copy of the bucket may still have this WAL; the report ends when it leaves the history");
     }
 
     private String describe(ManifestHeads.Head head) throws IOException {

@@ -21,7 +21,7 @@ record CommandLine(List<Command> commands) {
         }
         Optional<Command> found = find(words);
         if (found.isEmpty()) {
-            refuseUnknownOptions(before);
+            refuseUnknownOptions(before, words.isEmpty());
             if (words.isEmpty()) {
                 caller.out().print(Help.all(commands));
             } else {
@@ -43,16 +43,19 @@ record CommandLine(List<Command> commands) {
     }
 
     /** After a mistyped option, its value would be reported as an unknown command. */
-    private static void refuseUnknownOptions(List<String> leading) {
+    private static void refuseUnknownOptions(List<String> leading, boolean alone) {
         List<String> known = Stream.concat(
                         Command.COMMON.stream().flatMap(option -> option.names().stream()), Stream.of("--version"))
                 .toList();
         for (String word : leading) {
             String name = word.replaceFirst("=.*", "");
-            if (name.startsWith("--") && !known.contains(name)) {
-                Optional<String> meant = Spelling.nearest(name, known.stream());
-                if (meant.isPresent()) {
-                    throw Failure.wrongCall("unknown option %s; did you mean %s?".formatted(name, meant.get()));
+            if (name.startsWith("-") && !known.contains(name)) {
+                Optional<String> meant = Spelling.nearest(name, known.stream()).filter(near -> name.startsWith("--"));
+                if (meant.isPresent() || alone) {
+                    throw Failure.wrongCall("unknown option %s; %s"
+                            .formatted(
+                                    name,
+                                    meant.map("did you mean %s?"::formatted).orElse("see 'spg99 --help'")));
                 }
             }
         }
@@ -79,6 +82,7 @@ record CommandLine(List<Command> commands) {
         if (!help) {
             throw Failure.wrongCall("'spg99 %s' needs a command: %s".formatted(group, String.join(", ", verbs)));
         }
+        refuseUnknownOptions(words, true);
         caller.out().print(Help.group(group, members));
     }
 

@@ -82,6 +82,9 @@ class HelpTest {
             db set a/b --idle=5m    | 'spg99 db set' has no option --idle; did you mean --idle-timeout?
             db stop a/b -wait       | 'spg99 db stop' has no option -wait; did you mean --wait?
             nodes --all             | 'spg99 nodes' has no option --all; its options are --output, --profile, --help
+            --max_connections=200   | unknown option --max_connections; see 'spg99 --help'
+            -x                      | unknown option -x; see 'spg99 --help'
+            db --help --colour      | unknown option --colour; see 'spg99 --help'
             --porfile prod db list  | unknown option --porfile; did you mean --profile?
             apply platform.yaml     | unexpected argument 'platform.yaml'; for example: spg99 apply -f platform.yaml
             """)

@@ -89,6 +89,7 @@ class ServerHelpTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             dev --dtaa x      | 'spg99 dev' has no option --dtaa; did you mean --data?
             dev --gateway=1   | 'spg99 dev' has no option --gateway; did you mean --gateway-port?
+            dev -h --colour   | 'spg99 dev' has no option --colour; see 'spg99 dev --help'
             dev --colour      | 'spg99 dev' has no option --colour; see 'spg99 dev --help'
             dev now           | unexpected argument 'now'; see 'spg99 dev --help'
             join --confg x    | 'spg99 join' has no option --confg; did you mean --config?

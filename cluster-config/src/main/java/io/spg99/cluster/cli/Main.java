@@ -54,6 +54,15 @@ public final class Main {
             commandLine.addSubcommand(subcommand);
         }
         formatExamples(commandLine);
+        // Beside --help or --version, picocli would overlook an unknown word.
+        commandLine.setExecutionStrategy(parsed -> {
+            for (CommandLine command : parsed.asCommandLineList()) {
+                if (!command.getUnmatchedArguments().isEmpty()) {
+                    throw new CommandLine.UnmatchedArgumentException(command, command.getUnmatchedArguments());
+                }
+            }
+            return new CommandLine.RunLast().execute(parsed);
+        });
         commandLine.setParameterExceptionHandler(new InvalidCalls());
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> {
             if (failure instanceof UserError) {

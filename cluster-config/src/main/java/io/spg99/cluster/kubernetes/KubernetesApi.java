@@ -28,6 +28,8 @@ public record KubernetesApi(URI server, Path account, String namespace) {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
+    private static final String KEYS = "/openid/v1/jwks";
+
     /** The chart creates this ConfigMap, and lets the control nodes change no other object. */
     private static final String CONFIG_MAP = "spg99-ca";
 
@@ -61,7 +63,7 @@ public record KubernetesApi(URI server, Path account, String namespace) {
 
     /** Returns the public keys of the ServiceAccounts' tokens as a JSON Web Key Set. Every ServiceAccount may read them. */
     public JsonNode signingKeys() throws IOException {
-        return send(HttpRequest.newBuilder(server.resolve("/openid/v1/jwks")));
+        return send(HttpRequest.newBuilder(server.resolve(KEYS)));
     }
 
     Map<String, String> published() throws IOException {
@@ -83,6 +85,13 @@ public record KubernetesApi(URI server, Path account, String namespace) {
                 "/api/v1/namespaces/%s/configmaps/%s?fieldManager=spg99".formatted(namespace, CONFIG_MAP));
     }
 
+    static IOException refusal(String method, String path, int status) {
+        String cause = status == 404 && path.equals(KEYS)
+                ? ". It publishes no keys unless its --service-account-issuer is an https URL. Change that, or set the chart's join.automatic: false and run create-tokens.sh"
+                : "";
+        return new IOException("Kubernetes refuses %s %s: status=%d%s".formatted(method, path, status, cause));
+    }
+
     /** The kubelet replaces the account's files, so each request reads them again. */
     private JsonNode send(HttpRequest.Builder builder) throws IOException {
         HttpRequest request = builder.timeout(LIMIT)
@@ -98,8 +107,7 @@ public record KubernetesApi(URI server, Path account, String namespace) {
             HttpResponse<InputStream> response = http.send(request, HttpResponse.BodyHandlers.ofInputStream());
             try (InputStream body = response.body()) {
                 if (response.statusCode() != 200) {
-                    throw new IOException("Kubernetes refuses %s %s: status=%d"
-                            .formatted(request.method(), request.uri().getPath(), response.statusCode()));
+                    throw refusal(request.method(), request.uri().getPath(), response.statusCode());
                 }
                 return JSON.readTree(body.readNBytes(MAX_ANSWER_BYTES));
             }

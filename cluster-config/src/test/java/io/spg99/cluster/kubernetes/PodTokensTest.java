@@ -145,6 +145,18 @@ class PodTokensTest {
     }
 
     @Test
+    void aPodLearnsWhyItsClusterPublishesNoKeys() throws Exception {
+        PodTokens keyless = new PodTokens(
+                () -> {
+                    throw KubernetesApi.refusal("GET", "/openid/v1/jwks", 404);
+                },
+                "db",
+                InstantSource.fixed(NOW));
+        String refusal = keyless.refusal(token(rsa, CLAIMS), COMPUTE).orElseThrow();
+        assertTrue(refusal.contains("issuer is an https URL") && refusal.contains("join.automatic: false"), refusal);
+    }
+
+    @Test
     void aOneTimeTokenIsNeverTakenForAPods() throws Exception {
         assertTrue(PodTokens.isOfPod(token(rsa, CLAIMS)));
         assertFalse(PodTokens.isOfPod(

@@ -332,7 +332,7 @@ guard_find_control(void)
     hold_postmaster = true;
 }
 
-/* Waits for settings, and makes them. */
+/* Waits for settings, and makes them. A name after a question mark is a default, which a database or a role can replace. */
 static void
 read_settings(void)
 {
@@ -356,7 +356,10 @@ read_settings(void)
         }
         else if (strcmp(line, "port") == 0)
             AddToDataDirLockFile(LOCK_FILE_LINE_PORT, value);
-        SetConfigOption(line, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
+        if (line[0] == '?')
+            SetConfigOption(line + 1, value, PGC_POSTMASTER, PGC_S_ARGV);
+        else
+            SetConfigOption(line, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
     }
 }
 

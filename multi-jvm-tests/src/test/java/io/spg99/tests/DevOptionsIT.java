@@ -13,6 +13,7 @@ import io.spg99.tests.fault.SmallDisk;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.OrdinaryUser;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -21,6 +22,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -85,6 +87,20 @@ class DevOptionsIT {
             connect(dev);
             dev.api().stop("demo", "app");
             connect(dev);
+        }
+    }
+
+    @Test
+    void givenNoPlaceForNativeLibraries_whenStarted_thenItEndsAndSaysWhy() throws Exception {
+        Path data = directory.resolve("data");
+        Process launched = DevProcess.launch(data, "-Djava.io.tmpdir=" + directory.resolve("missing"));
+        try {
+            assertTrue(launched.waitFor(Limits.HANG_SECONDS, TimeUnit.SECONDS));
+            assertEquals(1, launched.exitValue());
+            String output = new String(launched.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertTrue(output.contains("cannot prepare the base image") && output.contains("zstd"), output);
+        } finally {
+            launched.destroyForcibly();
         }
     }
 

@@ -5,10 +5,13 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.spg99.cluster.dev.DevPlatform;
 import io.spg99.cluster.dev.FirstDatabase;
+import io.spg99.cluster.dev.StockOptions;
 import io.spg99.cluster.node.SettingsFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -103,6 +106,20 @@ final class DevCommand implements Callable<Integer> {
                     + " It gets the first database in PGHOST, PGUSER and the like.")
     private @Nullable Path init;
 
+    @Option(
+            names = "--parameter",
+            paramLabel = "NAME=VALUE",
+            hidden = true,
+            description = "The container's 'postgres -c': a default for all databases, if their owner may set it.")
+    private List<String> parameters = new ArrayList<>();
+
+    @Option(
+            names = "--socket-directory",
+            paramLabel = "DIR",
+            hidden = true,
+            description = "The directory of the container's Unix socket, which asks for no password.")
+    private @Nullable Path sockets;
+
     @Option(names = "--reset", description = "Delete all data in the data directory first.")
     private boolean reset;
 
@@ -112,10 +129,12 @@ final class DevCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         ConsoleLog.enable(false);
+        Map<String, String> environment = postgresEnv ? System.getenv() : Map.of();
         DevPlatform platform = DevPlatform.start(
                 new DevPlatform.Options(
                         data, httpPort, gatewayPort, safekeepers, clusterPort(), idleTimeout, settings(), reset),
-                FirstDatabase.of(postgresEnv ? System.getenv() : Map.of(), Optional.ofNullable(init)),
+                FirstDatabase.of(environment, Optional.ofNullable(init)),
+                new StockOptions(environment, parameters, Optional.ofNullable(sockets)),
                 this::say);
         AtomicBoolean stopping = new AtomicBoolean();
         while (serve(platform, stopping)) {

@@ -276,7 +276,9 @@ public final class DataDirectory implements AutoCloseable {
         boolean restored = remains || isRestored(root);
         boolean shared = hasSharedObjects(root);
         for (Path path : contentOf(root)) {
+            // The launcher's cache is here if this is the user's home.
             if (!path.endsWith("lock")
+                    && !path.endsWith(".cache")
                     && !(shared && path.endsWith("objects"))
                     && !(restored && OURS.contains(path.getFileName().toString()))
                     && !isEmptyPart(path)) {
@@ -385,11 +387,12 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Returns the directory for the PostgreSQL servers' files. PostgreSQL refuses to run as root, so root's platform
      * runs it as another user. That user may be unable to enter the data directory, for example below a home with mode
-     * 0700. The files then go to a directory of this instance in {@code /var/lib}, and a link points there.
+     * 0700. The files then go to a directory of this instance in {@code /var/lib}, and a link points there. So do
+     * those of a data directory that is mounted {@code noexec}.
      *
      * @param canReach whether the user that PostgreSQL runs as can enter a directory
      */
-    public Path placeForPostgres(Predicate<Path> canReach) throws IOException {
+    public synchronized Path placeForPostgres(Predicate<Path> canReach) throws IOException {
         Path inside = root.resolve("postgres");
         if (Files.isSymbolicLink(inside)) {
             Path outside = Files.readSymbolicLink(inside);
@@ -398,6 +401,15 @@ public final class DataDirectory implements AutoCloseable {
         }
         if (!Files.isDirectory(inside)) {
             openDirectory(inside);
+        }
+        if (!allowsPrograms(inside)) {
+            try {
+                return moveOutside(inside);
+            } catch (IOException e) {
+                throw new UserError(
+                        "PostgreSQL cannot run from %s, which is mounted noexec: allow programs there, or choose another data directory"
+                                .formatted(inside));
+            }
         }
         if (canReach.test(inside)) {
             return inside;
@@ -410,10 +422,30 @@ public final class DataDirectory implements AutoCloseable {
             return inside;
         }
         Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwx------"));
-        Files.delete(inside);
-        Path outside = SYSTEM_STATE.resolve(instance);
         openDirectory(SYSTEM_STATE);
-        openDirectory(outside);
+        return moveOutside(inside);
+    }
+
+    /** Even an empty file cannot be created on a full disk, and the start may free some room. */
+    private static boolean allowsPrograms(Path directory) throws IOException {
+        Path probe = directory.resolve(".probe");
+        try {
+            Files.write(probe, new byte[0]);
+            return Files.isExecutable(
+                    Files.setPosixFilePermissions(probe, PosixFilePermissions.fromString("rwx------")));
+        } catch (IOException e) {
+            return true;
+        } finally {
+            Files.deleteIfExists(probe);
+        }
+    }
+
+    private Path moveOutside(Path inside) throws IOException {
+        Files.delete(inside);
+        Path outside = FileTree.makeOpen(SYSTEM_STATE.resolve(instance));
+        if (!allowsPrograms(outside)) {
+            throw new IOException(SYSTEM_STATE + " is mounted noexec");
+        }
         Files.createSymbolicLink(inside, outside);
         return outside;
     }

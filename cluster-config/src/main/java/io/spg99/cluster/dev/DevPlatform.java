@@ -6,6 +6,7 @@ import io.spg99.cluster.files.HealthAddress;
 import io.spg99.cluster.files.RecoveryNumber;
 import io.spg99.cluster.input.Ports;
 import io.spg99.cluster.input.UserError;
+import io.spg99.cluster.node.Computes;
 import io.spg99.cluster.node.Deadline;
 import io.spg99.cluster.node.LastingGateway;
 import io.spg99.cluster.node.MemberSettings;
@@ -104,6 +105,8 @@ public final class DevPlatform {
     private final PlatformPki pki;
     private final String apiKey;
     private final FirstDatabase first;
+    private final StockOptions stock;
+    private final Optional<String> locale;
     private final DevAddress address;
     private final LastingGateway gateway;
     private @Nullable Cancellable stopHook;
@@ -112,6 +115,8 @@ public final class DevPlatform {
         this.options = start.options();
         this.directory = start.directory();
         this.first = start.first();
+        this.stock = start.stock();
+        this.locale = start.locale();
         this.address = start.address();
         this.gateway = start.gateway();
         this.node = node;
@@ -131,10 +136,19 @@ public final class DevPlatform {
 
     /** The same with another first database. */
     public static DevPlatform start(Options given, FirstDatabase first, Consumer<String> progress) throws IOException {
+        return start(given, first, StockOptions.NONE, progress);
+    }
+
+    /** The same in place of the postgres image. */
+    public static DevPlatform start(Options given, FirstDatabase first, StockOptions stock, Consumer<String> progress)
+            throws IOException {
         Config all = SettingsFile.withDefaults(given.settings());
         DevAddress address = DevAddress.of(all.getString(SettingsFile.BIND));
         if (SettingsFile.allowsPlaintext(all)) {
             progress.accept("Clients may connect without TLS. They still need their password.");
+        } else if (first.login().isPresent()) {
+            progress.accept(
+                    "Warning: unlike the postgres image, SPG99 refuses clients without TLS, unless SPG99_ALLOW_PLAINTEXT is true.");
         }
         if (IdleTimeout.parse(given.idleTimeout()).isEmpty()) {
             throw new UserError("--idle-timeout %s: %s".formatted(given.idleTimeout(), IdleTimeout.RULE));
@@ -156,7 +170,7 @@ public final class DevPlatform {
                 progress.accept("The first start did not finish, so this one begins again with empty data.");
                 opened = DataDirectory.open(directory, true);
             }
-            return start(options, first, address, opened, progress);
+            return start(options, first, stock, address, opened, progress);
         } catch (IOException | RuntimeException e) {
             directory.close();
             throw e;
@@ -166,6 +180,7 @@ public final class DevPlatform {
     private static DevPlatform start(
             Options options,
             FirstDatabase first,
+            StockOptions stock,
             DevAddress address,
             DataDirectory directory,
             Consumer<String> progress)
@@ -175,13 +190,18 @@ public final class DevPlatform {
         try {
             OsUser user = OsUser.forPostgres();
             LastingGateway gateway = new LastingGateway();
-            if (!directory.hasDemo() && first.needsHiding()) {
+            Optional<String> locale = directory.hasDemo() ? Optional.empty() : stock.checkFirstStart(progress);
+            if (directory.hasDemo()) {
+                stock.checkLaterStart(progress);
+            } else if (first.needsHiding()) {
                 directory.beginDemo(first.name(), !FirstKeys.isUsed(directory));
                 gateway.hide();
             }
             return new Start(
                             options,
                             first,
+                            stock,
+                            locale,
                             address,
                             gateway,
                             directory,
@@ -202,6 +222,8 @@ public final class DevPlatform {
     private record Start(
             Options options,
             FirstDatabase first,
+            StockOptions stock,
+            Optional<String> locale,
             DevAddress address,
             LastingGateway gateway,
             DataDirectory directory,
@@ -222,9 +244,12 @@ public final class DevPlatform {
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
                 });
                 PlatformPki pki = PlatformPki.open(directory.pki(), Clock.systemUTC());
+                List<String> parameters = stock.parameters().isEmpty()
+                        ? List.of()
+                        : new ServerParameters(binaries.join(), user).choose(stock.parameters(), progress);
                 NodeSettings settings = new NodeSettings(
                         "dev",
-                        member(),
+                        member(parameters),
                         directory.root(),
                         postgres,
                         SafekeeperId.ALL.stream().map(SafekeeperId::value).toList(),
@@ -238,7 +263,17 @@ public final class DevPlatform {
                 Node node =
                         Node.start(settings, pki, binaries, user, Optional.of(earlier()), gateway, this::sayWaiting);
                 log.info("dev platform is running: data={} instance={}", directory.root(), directory.instance());
+                warnIfLoginDiffers(node);
                 return new DevPlatform(this, node, pki, node.isValidKey(apiKey) ? apiKey : replaceKey(node));
+            }
+        }
+
+        private void warnIfLoginDiffers(Node node) throws IOException {
+            if (directory.hasDemo()
+                    && first.login().isPresent()
+                    && !node.credentials(TENANT, first.name()).equals(first.login())) {
+                progress.accept(
+                        "Warning: POSTGRES_USER, POSTGRES_PASSWORD or POSTGRES_DB does not match the existing data. Only the first start reads them.");
             }
         }
 
@@ -279,7 +314,7 @@ public final class DevPlatform {
             return new CarryOver(postgres.resolve("journal"), password, user);
         }
 
-        private MemberSettings member() throws IOException {
+        private MemberSettings member(List<String> parameters) throws IOException {
             EnumSet<Role> others =
                     options.external() ? EnumSet.of(Role.SAFEKEEPER, Role.GENERATION) : EnumSet.of(Role.GENERATION);
             return new MemberSettings(
@@ -288,6 +323,7 @@ public final class DevPlatform {
                             options.clusterPort(),
                             List.of(),
                             options.settings()
+                                    .withValue(Computes.PARAMETERS, ConfigValueFactory.fromIterable(parameters))
                                     .withValue(SettingsFile.BIND, ConfigValueFactory.fromAnyRef(address.bind())))
                     .withRecovery(RecoveryNumber.read(directory.pki()));
         }
@@ -301,6 +337,7 @@ public final class DevPlatform {
     public String open() throws IOException {
         ensureDemo();
         gateway.publish(address.bind(), options.gatewayPort());
+        openSocket();
         String database = directory.demoName();
         Optional<ConnectionLines> demo = demo(database);
         directory.writeDevFile(access(database, demo));
@@ -316,6 +353,13 @@ public final class DevPlatform {
                         database,
                         demo)
                 .text();
+    }
+
+    private void openSocket() throws IOException {
+        if (stock.sockets().isPresent()) {
+            // If the tenant was deleted, no user has the empty name.
+            gateway.trustSocketIn(stock.sockets().get(), node.userOf(TENANT).orElse(""));
+        }
     }
 
     private Map<String, @Nullable Object> access(String database, Optional<ConnectionLines> demo) {
@@ -344,8 +388,12 @@ public final class DevPlatform {
     /** The demo database is created only once. */
     private void ensureDemo() throws IOException {
         if (!directory.hasDemo()) {
-            first.login().ifPresent(login -> node.createTenant(TENANT, login));
+            first.login().ifPresent(login -> {
+                node.createTenant(TENANT, login);
+                node.prepareFirstDatabase(TENANT, first.name(), locale);
+            });
             DemoDatabase.make(apiUrl(), apiKey, TENANT, first);
+            openSocket();
             first.fill(node.credentials(TENANT, first.name()).orElseThrow(), gateway.port(), apiUrl(), apiKey);
             directory.demoMade();
         } else if (!IdleTimeout.parse(options.idleTimeout()).equals(Optional.of(IdleTimeout.DEFAULT))) {
@@ -407,7 +455,7 @@ public final class DevPlatform {
      */
     public DevPlatform startAgain(Consumer<String> progress) throws IOException {
         stopBeforeJvm();
-        return start(options.withoutReset(), first, progress);
+        return start(options.withoutReset(), first, stock, progress);
     }
 
     /** Shuts everything down cleanly, in less than 10 s. */

@@ -26,7 +26,6 @@ import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -213,7 +212,7 @@ public final class ClusterNode {
                         this::waits);
             } catch (CompletionException e) {
                 Throwable cause = Optional.ofNullable(e.getCause()).orElse(e);
-                if (cause instanceof UserError || cause instanceof IOException) {
+                if (cause instanceof UserError || cause instanceof IOException || cause instanceof LinkageError) {
                     throw new IOException(cause.getMessage(), cause);
                 }
                 log.warn("restarting the node: {}", cause.toString());
@@ -270,7 +269,7 @@ public final class ClusterNode {
         try {
             return PostgresBinaries.unpack(postgres().resolve("binaries"));
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UserError("cannot unpack PostgreSQL: " + e);
         }
     }
 

@@ -45,6 +45,9 @@ public final class Computes {
         PostgresBinaries get() throws IOException;
     }
 
+    /** Only {@code dev} sets this list of {@code NAME=VALUE}, with checked defaults for the tenants' servers. */
+    public static final String PARAMETERS = "spg99.member-parameters";
+
     private static final Logger LOG = LoggerFactory.getLogger(Computes.class);
 
     private Computes() {}
@@ -165,6 +168,10 @@ public final class Computes {
                         .withExtensions(config.getStringList("spg99.compute.extensions")),
                 Confinement.of(config));
         resources.addFirst(compute);
+        for (String parameter : config.hasPath(PARAMETERS) ? config.getStringList(PARAMETERS) : List.<String>of()) {
+            String[] parts = parameter.split("=", 2);
+            compute.setDefault(parts[0], parts[1]);
+        }
         long machine = MachineMemory.ofThisProcess();
         CapacitySettings capacity =
                 CapacitySettings.from(config, machine, member.roles().contains(Role.PAGESERVER));

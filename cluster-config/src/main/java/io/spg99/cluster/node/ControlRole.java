@@ -174,6 +174,32 @@ final class ControlRole {
                 .join();
     }
 
+    /** Blocks. */
+    void prepareFirstDatabase(String tenant, String database, Optional<String> locale) {
+        Catalog open = Objects.requireNonNull(catalog);
+        String id = open.tenants()
+                .find(tenant)
+                .toCompletableFuture()
+                .join()
+                .orElseThrow()
+                .id();
+        open.tenants()
+                .setLocale(id, locale)
+                .thenCompose(done -> open.roles().nameFirstDatabase(id, database))
+                .toCompletableFuture()
+                .join();
+    }
+
+    /** Blocks. */
+    Optional<String> userOf(String tenant) {
+        return Objects.requireNonNull(catalog)
+                .tenants()
+                .find(tenant)
+                .toCompletableFuture()
+                .join()
+                .map(found -> found.pgUser());
+    }
+
     /** Makes this secret a bootstrap key, unless it was revoked. Blocks. */
     void ensureKey(String apiKey) {
         Objects.requireNonNull(catalog)

@@ -5,6 +5,8 @@ import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.server.GatewayServer;
 import io.spg99.gateway.server.GatewaySettings;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,11 @@ public final class LastingGateway {
             server.orElseThrow().moveTo(host, port).toCompletableFuture().join();
             hidden = false;
         }
+    }
+
+    /** See {@link GatewayServer#trustSocketIn}. */
+    public void trustSocketIn(Path directory, String owner) throws IOException {
+        server.orElseThrow().trustSocketIn(directory, owner);
     }
 
     /** Starts it, or has it go on in this ActorSystem, until that ends. Blocks. */

@@ -342,6 +342,16 @@ public final class Node {
         control.createTenant(name, login);
     }
 
+    /** Names a new tenant's database that shares all its roles, and sets its default locale. Needs the control role. */
+    public void prepareFirstDatabase(String tenant, String database, Optional<String> locale) {
+        control.prepareFirstDatabase(tenant, database, locale);
+    }
+
+    /** Returns the tenant's user, if the tenant exists. Needs the control role. */
+    public Optional<String> userOf(String tenant) {
+        return control.userOf(tenant);
+    }
+
     /** Makes this secret a bootstrap API key, unless it was revoked. Needs the control role. */
     public void ensureKey(String apiKey) {
         control.ensureKey(apiKey);

@@ -10,6 +10,7 @@ import io.spg99.cluster.system.SystemTimeline;
 import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.limit.LimitCounters;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
@@ -27,6 +28,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +76,8 @@ final class NodeResources implements AutoCloseable {
     private final List<AutoCloseable> resources = new CopyOnWriteArrayList<>();
 
     private final CompletableFuture<Storage> storage;
+
+    private final CompletableFuture<String> obstacle = new CompletableFuture<>();
 
     /**
      * Opens the storage in the background. Only a node with the compute or Pageserver role has storage.
@@ -142,8 +147,34 @@ final class NodeResources implements AutoCloseable {
                 blocking,
                 meters,
                 resources);
-        image.thenAccept(node::warmUp);
+        // Only dev is sure to have its objects on this machine. Other storage may come back.
+        boolean storageIsOwn = settings.member().tls().isEmpty()
+                && ObjectStorage.bucket(config).isEmpty();
+        image.whenComplete((key, failure) -> {
+            if (failure == null) {
+                node.tryServer(key).whenComplete((started, refusal) -> onTrial(refusal));
+            } else if (storageIsOwn
+                    || failure.getCause() instanceof ImageBuildException
+                    || failure.getCause() instanceof LinkageError) {
+                obstacle.complete("cannot prepare the base image of PostgreSQL: " + failure.getCause());
+            }
+        });
         return new Storage(builds, user, objects, images, pages, Optional.of(node));
+    }
+
+    /** A server that was only slow may start the next time. */
+    private void onTrial(@Nullable Throwable failure) {
+        if (failure != null && failure.getCause() instanceof IOException cause) {
+            LOG.warn("cannot prepare a spare server: {}", cause.getMessage());
+            if (!(cause.getCause() instanceof TimeoutException)) {
+                obstacle.complete("PostgreSQL does not start on this machine: " + cause.getMessage());
+            }
+        }
+    }
+
+    /** Completes with the reason if this node cannot run a database, however long it waits. */
+    CompletableFuture<String> obstacle() {
+        return obstacle;
     }
 
     /** A node may start while object storage is away. The system database repeats this check before it starts. */

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.cluster.input.UserError;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -24,10 +25,17 @@ record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<Str
         until(up, "Waiting for the cluster: " + seeds + ".");
     }
 
-    /** @throws IllegalStateException if the cluster removes this node meanwhile */
+    /**
+     * @throws IllegalStateException if the cluster removes this node meanwhile
+     * @throws UserError if the start cannot succeed
+     */
     void until(CompletableFuture<?> step, String explanation) {
         explainIfSlow(step, explanation);
-        CompletableFuture.anyOf(step, excluded).join();
+        CompletableFuture<String> obstacle = node.resources().obstacle();
+        CompletableFuture.anyOf(step, excluded, obstacle).join();
+        if (obstacle.isDone()) {
+            throw new UserError(obstacle.join().strip().replaceAll("\\s*\\R\\s*", " "));
+        }
         if (!step.isDone()) {
             throw new IllegalStateException("the cluster removed this node while it was starting");
         }
@@ -35,7 +43,7 @@ record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<Str
 
     private void explainIfSlow(CompletableFuture<?> step, String explanation) {
         Delay.of(EXPLAIN_AFTER).on(node.resources().blocking()).run(() -> {
-            if (!step.isDone()) {
+            if (!step.isDone() && !node.resources().obstacle().isDone()) {
                 operator.accept(explanation);
             }
         });

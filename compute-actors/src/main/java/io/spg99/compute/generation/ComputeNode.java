@@ -27,6 +27,8 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -156,7 +158,8 @@ public class ComputeNode implements AutoCloseable {
                 writeLimits,
                 guard.isPresent(),
                 tlsFiles,
-                confinement);
+                confinement,
+                new ConcurrentHashMap<>());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
         this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
@@ -208,6 +211,16 @@ public class ComputeNode implements AutoCloseable {
         if (launcher.guarded()) {
             provisioner.spares().makeNow(image);
         }
+    }
+
+    /** Like {@link #warmUp}. The result fails with PostgreSQL's reason if the server does not start. */
+    public CompletableFuture<?> tryServer(String image) {
+        return launcher.guarded() ? provisioner.spares().makeSoon(image) : CompletableFuture.completedFuture(image);
+    }
+
+    /** Gives a parameter another default in the tenants' servers that start from now on. The value must be valid. */
+    public void setDefault(String parameter, String value) {
+        launcher.defaults().put(parameter, value);
     }
 
     /** A server connects to nothing for the policy's purpose before this is called, and never to its neighbours. */

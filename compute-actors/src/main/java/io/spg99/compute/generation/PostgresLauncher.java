@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * server is launched when its WAL is there, and the agent promotes it.
  *
  * @param guarded whether servers load the guard, which protects commits (W8) and lets a server be held
+ * @param defaults parameters for the servers of tenants
  */
 record PostgresLauncher(
         ServerPrograms programs,
@@ -42,7 +43,8 @@ record PostgresLauncher(
         LimitsLibrary writeLimits,
         boolean guarded,
         TlsFiles tls,
-        Confinement confinement) {
+        Confinement confinement,
+        Map<String, String> defaults) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
@@ -119,6 +121,8 @@ record PostgresLauncher(
         parameters.put("config_file", pgdata.resolve("postgresql.conf").toString());
         parameters.put("hba_file", pgdata.resolve("pg_hba.conf").toString());
         parameters.put("ident_file", pgdata.resolve("pg_ident.conf").toString());
+        // See read_settings in spg99_guard.c.
+        defaults(spec).forEach((name, value) -> parameters.put("?" + name, value));
         applyLimits(spec, server);
         server.proceed(parameters);
     }
@@ -136,7 +140,12 @@ record PostgresLauncher(
     Map<String, String> parameters(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         Map<String, String> parameters = generationParameters(spec, port);
         parameters.putAll(recoveryParameters(recovery));
+        parameters.putAll(defaults(spec));
         return parameters;
+    }
+
+    private Map<String, String> defaults(GenerationSpec spec) {
+        return spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID) ? Map.of() : defaults;
     }
 
     /** Moves the server into its cgroup. Call this before the server has more than its first child process. */

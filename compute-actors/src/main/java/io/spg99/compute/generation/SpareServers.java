@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -98,6 +99,13 @@ final class SpareServers implements AutoCloseable {
         if (!executor.isShutdown()) {
             executor.schedule(() -> make(image), delay.toMillis(), TimeUnit.MILLISECONDS);
         }
+    }
+
+    CompletableFuture<?> makeSoon(String image) {
+        return Blocking.run(executor, () -> {
+            makeNow(image);
+            return image;
+        });
     }
 
     /** Process id of the server that waits. */

@@ -88,6 +88,7 @@ final class Migrations {
                     statement.execute(script("shared-roles.sql"));
                     statement.execute(script("role-shares.sql"));
                     statement.execute(script("tenant-locales.sql"));
+                    statement.execute(script("first-databases.sql"));
                     statement.execute(script("upgrades.sql").formatted(NEWEST, version > 0));
                 }
             } finally {

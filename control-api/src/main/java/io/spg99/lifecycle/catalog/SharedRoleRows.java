@@ -42,8 +42,12 @@ public final class SharedRoleRows {
     private static final List<SharedRole.Way> WAYS =
             List.of(SharedRole.Way.FIRST, SharedRole.Way.RECEIVED, SharedRole.Way.EVERYWHERE, SharedRole.Way.LISTED);
 
+    /** The condition that the database {@code d} shares all its roles while it has {@code shared_roles}. */
+    private static final String IS_SOURCE =
+            "(d.name IN ('postgres', 'template1') OR d.name IN (SELECT name FROM catalog.first_database WHERE tenant_id = d.tenant_id))";
+
     private static final String STATUS = """
-            SELECT d.id, sharing.id IS NOT NULL, d.name IN ('postgres', 'template1'), coalesce(s.from_branch, false),
+            SELECT d.id, sharing.id IS NOT NULL, %s, coalesce(s.from_branch, false),
                    coalesce(d.view, d.spec -> 'tunables') #>> '{more,sql_managed}' = 'true',
                    EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id),
                    (SELECT coalesce(md5(string_agg(concat(id, ' ', version, ' ', way), ' ' ORDER BY id, way)), '')
@@ -51,7 +55,7 @@ public final class SharedRoleRows {
                    coalesce(s.version, ''), coalesce(s.timeline, ''), CASE WHEN s.owner_is_new THEN s.owner_id END
             FROM catalog.database d LEFT JOIN catalog.sharing_database sharing ON sharing.id = d.id
                  LEFT JOIN catalog.role_state s ON s.database_id = d.id
-            WHERE d.id = ANY (?)""";
+            WHERE d.id = ANY (?)""".formatted(IS_SOURCE);
 
     /** Selects the one role that each name means in a database. A condition can follow. */
     static final String OF_DATABASE = """
@@ -338,6 +342,17 @@ public final class SharedRoleRows {
     public CompletionStage<Boolean> isIn(String databaseId, String roleId) {
         return sql.transaction(connection -> exists(
                 connection, "SELECT FROM catalog.database_role WHERE database_id = ? AND id = ?", databaseId, roleId));
+    }
+
+    /** Makes the tenant's database of this name share its roles as {@code postgres} does. It must not exist yet. */
+    public CompletionStage<Done> nameFirstDatabase(String tenantId, String name) {
+        return sql.update("INSERT INTO catalog.first_database VALUES (?, ?)", tenantId, name);
+    }
+
+    /** Whether the database shares all its roles while it has {@code shared_roles}. */
+    public CompletionStage<Boolean> isSource(String databaseId) {
+        return sql.transaction(connection ->
+                exists(connection, "SELECT FROM catalog.database d WHERE d.id = ? AND " + IS_SOURCE, databaseId));
     }
 
     public CompletionStage<Boolean> hasPostgres(String tenantUser) {

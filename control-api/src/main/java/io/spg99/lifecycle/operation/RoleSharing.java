@@ -8,7 +8,6 @@ import io.spg99.lifecycle.catalog.DatabaseRow;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
-import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
@@ -281,8 +280,11 @@ public final class RoleSharing {
 
     /** Wakes the database. A maintenance database needs that in any case, because its writer shares its roles. */
     private CompletionStage<Void> requireNoCollision(Found found) {
+        return rows.isSource(found.id()).thenCompose(sharesAll -> requireNoCollision(found, sharesAll));
+    }
+
+    private CompletionStage<Void> requireNoCollision(Found found, boolean sharesAll) {
         DatabaseSpec database = found.row().spec();
-        boolean sharesAll = SiblingRows.MAINTENANCE.contains(database.name());
         return services.catalog()
                 .siblings()
                 .withId(found.id())

@@ -8,7 +8,6 @@ import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
-import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.operation.RoleSharing;
@@ -60,9 +59,10 @@ record RoleRequests(SiblingContext context) {
         String name = request.option("name").orElseThrow();
         return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
                 .orElseThrow()) {
-            case "create" -> create(database, name, role);
+            case "create" -> sharesAll(database).thenCompose(all -> create(database, name, role, all));
             case "drop" ->
-                role.map(shared -> drop(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
+                role.map(shared -> sharesAll(database).thenCompose(all -> drop(shared, all)))
+                        .orElseGet(() -> completedStage(SiblingAnswer.DONE));
             case "reassign" ->
                 role.map(shared -> reassign(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
             default ->
@@ -72,10 +72,11 @@ record RoleRequests(SiblingContext context) {
         });
     }
 
-    private CompletionStage<SiblingAnswer> create(Entry database, String name, Optional<SharedRole> role) {
+    private CompletionStage<SiblingAnswer> create(
+            Entry database, String name, Optional<SharedRole> role, boolean sharesAll) {
         if (role.filter(shared -> shared.way() == SharedRole.Way.RECEIVED && !shared.everywhere())
                         .isEmpty()
-                || sharesAll(database)) {
+                || sharesAll) {
             boolean fromElsewhere =
                     role.filter(shared -> shared.way() != SharedRole.Way.FIRST).isPresent();
             throw new Refusal(
@@ -91,10 +92,11 @@ record RoleRequests(SiblingContext context) {
                         "role \"" + name + "\" was shared with this database, and is its own role from now on", ""));
     }
 
-    private static boolean sharesAll(Entry database) {
-        return SiblingRows.MAINTENANCE.contains(database.spec().name())
-                && Boolean.parseBoolean(
-                        DatabaseSetting.SHARED_ROLES.valueIn(database.view().more()));
+    private CompletionStage<Boolean> sharesAll(Entry database) {
+        return Boolean.parseBoolean(
+                        DatabaseSetting.SHARED_ROLES.valueIn(database.view().more()))
+                ? rows().isSource(database.spec().databaseId())
+                : completedStage(false);
     }
 
     /** PostgreSQL would reassign all databases of the role. A change of another server could not be rolled back. */
@@ -112,8 +114,8 @@ record RoleRequests(SiblingContext context) {
     }
 
     /** Elsewhere than in its first database or in a maintenance database, only that one database loses the role. */
-    private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role) {
-        if (role.way() != SharedRole.Way.FIRST && !sharesAll(database)) {
+    private CompletionStage<SiblingAnswer> drop(SharedRole role, boolean sharesAll) {
+        if (role.way() != SharedRole.Way.FIRST && !sharesAll) {
             if (role.everywhere()) {
                 throw new Refusal(
                         Refusal.DENIED,

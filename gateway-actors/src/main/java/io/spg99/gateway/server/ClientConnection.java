@@ -12,6 +12,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -85,7 +86,9 @@ final class ClientConnection {
     ClientConnection(GatewayContext gateway, Channel channel, boolean admitted) {
         this.gateway = gateway;
         this.channel = channel;
-        remote = channel.remoteAddress();
+        remote = TrustedSocket.owner(channel).isPresent()
+                ? new InetSocketAddress("127.0.0.1", 0)
+                : channel.remoteAddress();
         tls = gateway.tls().generated;
         id = Long.toHexString(gateway.ids().incrementAndGet());
         countedIn = admitted ? gateway.preAuth() : null;

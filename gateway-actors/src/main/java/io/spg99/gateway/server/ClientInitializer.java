@@ -1,10 +1,10 @@
 package io.spg99.gateway.server;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.spg99.gateway.wire.Decoded;
 import io.spg99.gateway.wire.StartupDecoder;
@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Gives a new connection its place under the limit and its handlers; the first byte tells whether it is TLS. */
-final class ClientInitializer extends ChannelInitializer<SocketChannel> {
+final class ClientInitializer extends ChannelInitializer<Channel> {
 
     private final GatewayContext gateway;
 
@@ -22,7 +22,7 @@ final class ClientInitializer extends ChannelInitializer<SocketChannel> {
     }
 
     @Override
-    protected void initChannel(SocketChannel channel) {
+    protected void initChannel(Channel channel) {
         int limit = gateway.settings().limits().preAuthConnections();
         int before = gateway.preAuth().incrementAndGet();
         boolean admitted = before <= limit;

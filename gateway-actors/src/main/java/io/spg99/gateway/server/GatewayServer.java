@@ -35,6 +35,7 @@ import io.spg99.gateway.login.MockVerifiers;
 import io.spg99.gateway.login.TenantDirectory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -68,6 +69,7 @@ public final class GatewayServer {
     private final GatewayContext context;
     private final ServerBootstrap bootstrap;
     private volatile Channel listener;
+    private volatile Optional<Channel> socket = Optional.empty();
     private final LeaseSettings leases;
     private final LeaseMetrics leaseMetrics;
     private final CompositeMeterRegistry meters;
@@ -249,6 +251,17 @@ public final class GatewayServer {
     }
 
     /**
+     * Also listens on a Unix socket whose clients need no password. It has the name that libpq expects for the present
+     * port, and replaces that of an earlier call. Blocks.
+     *
+     * @param owner the user of the tenant whose roles can log in there even if they have no password
+     */
+    public void trustSocketIn(Path directory, String owner) throws IOException {
+        socket.ifPresent(former -> former.close().awaitUninterruptibly());
+        socket = Optional.of(TrustedSocket.listen(context, loops, directory.resolve(".s.PGSQL." + port()), owner));
+    }
+
+    /**
      * Called when the cluster has removed this Gateway's node. Clients stay connected and use the existing server
      * connections. A client that needs a new one waits for {@link #joinCluster}. It may be called again.
      *
@@ -299,6 +312,7 @@ public final class GatewayServer {
             return stopped;
         }
         context.cluster().latest().close();
+        socket.ifPresent(Channel::close);
         listener.close().addListener(closed -> {
             long deadline = System.nanoTime() + timeout.toNanos();
             awaitClosed(deadline);

@@ -34,6 +34,9 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     private static final int NONCE_BYTES = 18;
 
+    /** Stands for the last message of SCRAM if no password was asked for. */
+    private static final byte[] NO_EXCHANGE = {};
+
     static final SqlError DIRECTORY_UNAVAILABLE =
             new SqlError("57P03", "logins cannot be checked at the moment", "Retry in a few seconds.");
     static final SqlError TOO_MANY =
@@ -62,6 +65,9 @@ final class LoginHandler extends ByteToMessageDecoder {
     private Optional<Tenant> tenant = Optional.empty();
     private @Nullable ScramExchange scram;
 
+    /** Whom the directory is asked for. On a {@link TrustedSocket}, the tenant's user stands in for an unknown role. */
+    private String asked;
+
     LoginHandler(ClientConnection connection, Map<String, String> parameters) {
         this.connection = connection;
         this.gateway = connection.gateway;
@@ -69,6 +75,7 @@ final class LoginHandler extends ByteToMessageDecoder {
         frames = new FrameDecoder(gateway.settings().limits().loginMessage());
         request = new LoginRequest(parameters);
         user = request.user();
+        asked = user;
         database = request.database();
     }
 
@@ -96,7 +103,11 @@ final class LoginHandler extends ByteToMessageDecoder {
             ctx.pipeline().replace(this, "console", new ConsoleSession(connection, user));
             return;
         }
-        find().thenAccept(found -> ctx.executor().execute(() -> onDirectory(found)))
+        askDirectory(ctx);
+    }
+
+    private void askDirectory(ChannelHandlerContext ctx) {
+        find().thenAccept(found -> ctx.executor().execute(() -> onDirectory(ctx, found)))
                 .exceptionally(failure -> {
                     ctx.executor().execute(() -> onDirectoryFailure(failure));
                     return null;
@@ -105,7 +116,7 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     private CompletionStage<Optional<Tenant>> find() {
         try {
-            return gateway.tenants().find(user, database);
+            return gateway.tenants().find(asked, database);
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -123,10 +134,27 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
     }
 
-    private void onDirectory(Optional<Tenant> found) {
-        if (connection.closing()) {
-            return;
+    private void onDirectory(ChannelHandlerContext ctx, Optional<Tenant> found) {
+        if (!connection.closing()) {
+            TrustedSocket.owner(ctx.channel())
+                    .ifPresentOrElse(owner -> trust(ctx, found, owner), () -> askPassword(found));
         }
+    }
+
+    /** The servers accept the Gateway as any role, so it must refuse the platform's own. */
+    private void trust(ChannelHandlerContext ctx, Optional<Tenant> found, String owner) {
+        if (found.filter(known -> known.isOwner() || known.databases().containsKey(database))
+                .isPresent()) {
+            onAuthenticated(ctx, found.orElseThrow(), NO_EXCHANGE);
+        } else if (asked.equals(owner) || user.startsWith("spg99")) {
+            connection.fatal(new SqlError("28000", "role \"" + user + "\" is not permitted to log in"));
+        } else {
+            asked = owner;
+            askDirectory(ctx);
+        }
+    }
+
+    private void askPassword(Optional<Tenant> found) {
         tenant = found;
         ScramVerifier verifier;
         Optional<ScramVerifier> ofBranch;
@@ -306,9 +334,15 @@ final class LoginHandler extends ByteToMessageDecoder {
         }
     }
 
+    private void endExchange(byte[] serverFinal) {
+        if (serverFinal.length > 0) {
+            connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+        }
+    }
+
     private void refuse(SqlError error, byte[] serverFinal) {
         state = State.DONE;
-        connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+        endExchange(serverFinal);
         connection.fatal(error);
     }
 
@@ -341,7 +375,8 @@ final class LoginHandler extends ByteToMessageDecoder {
         return Optional.empty();
     }
 
-    private void admit(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {
+    private void admit(ChannelHandlerContext ctx, Tenant listed, byte[] serverFinal) {
+        Tenant known = asked.equals(user) ? listed : TrustedSocket.asRole(listed, user);
         state = State.DONE;
         TenantDirectory.Database found = known.databases().get(database);
         if (found != null) {
@@ -359,10 +394,10 @@ final class LoginHandler extends ByteToMessageDecoder {
                     serverFinal);
             return;
         }
-        gateway.tenants().admitted(user, known, database);
+        gateway.tenants().admitted(asked, listed, database);
         ClientSession session = session(known, found);
         connection.attach(session);
-        connection.send(out -> ServerMessages.authenticationSaslFinal(out, serverFinal));
+        endExchange(serverFinal);
         Optional<CancelKeys.Key> cancelKey = session.key();
         connection.acceptLater(out -> {
             ServerMessages.authenticationOk(out);

@@ -137,7 +137,9 @@ final class StartupHandler extends ByteToMessageDecoder {
     }
 
     private void onStartup(ChannelHandlerContext ctx, StartupPacket.Startup startup) {
-        if (!encrypted && !connection.gateway.settings().plaintext()) {
+        if (!encrypted
+                && !connection.gateway.settings().plaintext()
+                && TrustedSocket.owner(ctx.channel()).isEmpty()) {
             connection.fatal(NO_TLS);
             return;
         }

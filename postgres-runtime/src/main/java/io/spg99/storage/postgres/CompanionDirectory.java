@@ -9,6 +9,7 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A private directory that belongs to a data directory but lies elsewhere, because the path of a socket must be short.
@@ -19,10 +20,15 @@ import java.util.Optional;
  *
  * @param record the name of the file
  * @param socket the longest name of a socket in the directory
- * @param place  the preferred parent; {@code /tmp} is used if the socket's path would be too long there
+ * @param place  the preferred parent; {@link #TEMPORARY} is used if the socket's path would be too long there
  */
 public record CompanionDirectory(String record, String socket, Path place) {
-    public static final Path TEMPORARY = Path.of("/tmp");
+    /** A directory with a short path. A container with a read-only root can write only to the last of these. */
+    public static final Path TEMPORARY = Stream.of("/tmp", "/var/tmp", "/dev/shm")
+            .map(Path::of)
+            .filter(Files::isWritable)
+            .findFirst()
+            .orElse(Path.of("/tmp"));
 
     private static final SecureRandom RANDOM = new SecureRandom();
 

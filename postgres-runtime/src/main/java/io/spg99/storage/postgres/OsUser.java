@@ -123,10 +123,10 @@ public record OsUser(String name, int uid, int gid, boolean switched) {
         return directory;
     }
 
-    /** The same in {@code /tmp}, under a name that leaves room for that of a socket. */
+    /** The same in {@link CompanionDirectory#TEMPORARY}, under a name that leaves room for that of a socket. */
     public Path createShortPrivateDirectory() throws IOException {
         Path directory = Files.createTempDirectory(
-                Path.of("/tmp"),
+                CompanionDirectory.TEMPORARY,
                 "spg99-",
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         own(directory);

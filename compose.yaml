@@ -1,13 +1,17 @@
-# SPG99 for development: POSTGRES_PASSWORD=secret docker compose up --wait
-# docs/operations/docker.md says how to build the image, and how it differs from the postgres image.
+# SPG99 for development: docker compose up --build --wait
+# docs/operations/docker.md says how the image differs from the postgres image.
 services:
   db:
     image: spg99
+    build:
+      context: .
+      args:
+        BASE: ${SPG99_IMAGE_BASE:-docker.io/library/debian:13-slim}
     # The image is in no registry.
     pull_policy: never
     environment:
-      # Only 'docker compose up' needs this variable.
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-}
+      # Choose another one before you publish the port on another address.
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-secret}
       POSTGRES_DB: app
       SPG99_ALLOW_PLAINTEXT: "true"
     ports:

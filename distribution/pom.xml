@@ -172,7 +172,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Pimage package: a container image as well. It takes a JDK apart and copies from this machine. -->
+      <!-- mvn -Pimage package: a container image as well. It needs Docker, Podman or Buildah. -->
       <id>image</id>
       <build>
         <plugins>

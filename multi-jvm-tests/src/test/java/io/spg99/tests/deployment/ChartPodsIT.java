@@ -175,9 +175,9 @@ class ChartPodsIT {
                     operator.run(
                             "kubectl get pods --output 'jsonpath={..spec.containers[0].image}' | tr ' ' '\\n' | sort -u"));
         } else {
-            // One-time tokens are what the previous release would need.
+            // No other test has one-time tokens.
             cluster.deploy(HELM + " --set join.automatic=false");
-            createTokens("/share/spg99", 7);
+            createTokens(7);
             dsn = createDatabase();
         }
 
@@ -199,23 +199,20 @@ class ChartPodsIT {
         assertEachPodIsANodeInItsZone();
     }
 
-    /** That release needs more patience than it ships with when twelve nodes start on one machine. */
     private String installPreviousRelease() throws IOException {
         cluster.load(Packages.previousImage(), "previous");
         lab.share(Packages.previousSources().resolve("distribution"), "previous");
-        cluster.deploy(HELM.replace("/share/spg99/", "/share/previous/")
-                + " --set image.tag=%s --set-string 'settings=%s'"
-                        .formatted(Packages.PREVIOUS, PATIENT.replace(",", "\\,")));
-        createTokens("/share/previous", 12);
+        cluster.deploy(
+                HELM.replace("/share/spg99/", "/share/previous/") + WAIT + " --set image.tag=" + Packages.PREVIOUS);
         return createDatabase();
     }
 
-    private void createTokens(String release, int pods) throws IOException {
+    private void createTokens(int pods) throws IOException {
         operator.await("test $(kubectl get pods --output name | wc -l) = %d; kubectl exec spg99-control-0 -- id"
                 .formatted(pods));
-        cluster.deploy("sh %s/kubernetes/create-tokens.sh; kubectl wait --for condition=Ready --timeout 10m pods --all"
-                .formatted(release));
-        assertEquals("All pods have joined.", operator.run("sh %s/kubernetes/create-tokens.sh".formatted(release)));
+        cluster.deploy(
+                "sh /share/spg99/kubernetes/create-tokens.sh; kubectl wait --for condition=Ready --timeout 10m pods --all");
+        assertEquals("All pods have joined.", operator.run("sh /share/spg99/kubernetes/create-tokens.sh"));
     }
 
     /** @param changes a line for each change of a pod, with its name and its container's state */

@@ -1,20 +1,28 @@
 package io.spg99.tests.deployment;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
+import io.spg99.tests.deployment.ContainerCases.Call;
+import io.spg99.tests.deployment.ContainerCases.Volume;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Follows docs/operations/docker.md with a real Docker. All clients are outside the container. It runs alone, because
@@ -79,7 +87,8 @@ class DockerIT {
                 psql -v ON_ERROR_STOP=1 -c "GRANT ALL ON DATABASE other TO wiki" -c "ALTER DATABASE other SET work_mem = '5MB'"
                 spg99 db set demo/other --idle-timeout 7m
                 # The published port is still closed.
-                pg_isready --port 5432 || psql -c "INSERT INTO step (name) VALUES ('closed')"
+                pg_isready -h localhost -p 5432 || pg_isready -h /run/postgresql -p 5432 ||
+                    psql -c "INSERT INTO step (name) VALUES ('closed')"
                 END
                 """ + UP);
         String steps = "psql -Atc \"SELECT string_agg(name, ' ' ORDER BY n) FROM step\"";
@@ -130,6 +139,85 @@ class DockerIT {
     private static void assertOrphansAreReaped() throws IOException {
         String orphan = run("docker compose exec -T db sh -c 'sleep 1 >/dev/null 2>&1 & echo $!'");
         laptop.await(LOGIN + "docker compose exec -T db sh -c 'test ! -e /proc/%s'".formatted(orphan));
+    }
+
+    /** Makes a project of Compose, and returns the line that enters it. */
+    private static String project(Volume volume) throws IOException {
+        String enter = "cd " + laptop.run("mktemp -d -p /srv project-XXXXXXXX") + "\n";
+        laptop.run(enter + """
+                %s
+                cat >compose.yaml <<'END'
+                services: {db: {image: "${IMAGE:-spg99}", pull_policy: never, environment: {POSTGRES_PASSWORD: "${PASSWORD:-secret}", POSTGRES_DB: app}}}
+                volumes: {data: {}}
+                END
+                cat >compose.override.yaml <<'END'
+                {services: {db: {%s}}}
+                END
+                """.formatted(volume.before(), volume.service()));
+        return enter;
+    }
+
+    private static void write(String project) throws IOException {
+        laptop.run(project + UP
+                + "\ndocker compose exec -T db psql app -c 'CREATE TABLE kept AS SELECT generate_series(1, 100000) n'");
+    }
+
+    /** The password of a later start must not matter. */
+    private static void assertKeptOverDownAndUp(String project) throws IOException {
+        laptop.run(project + "export PASSWORD=another; docker compose down; " + UP);
+        assertHas(
+                "5000050000",
+                laptop.run(project + "docker compose exec -T db psql app -Atc 'SELECT sum(n) FROM kept'"));
+        assertHas("does not match the existing data", laptop.run(project + "docker compose logs"));
+    }
+
+    @Test
+    void aComposeFileForThePostgresImageWorks() throws IOException {
+        String project = project(ContainerCases.DEMANDING);
+        write(project);
+        assertKeptOverDownAndUp(project);
+        assertAll(ContainerCases.questions().stream()
+                .map(call -> () ->
+                        assertAll(call.name(), () -> assertHas(call.expected(), laptop.run(project + call.script())))));
+        laptop.run(project + "docker compose down --volumes");
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.spg99.tests.deployment.ContainerCases#refusals")
+    void aStartThatCannotSucceedEndsAndSaysWhy(Call call) throws IOException {
+        assertHas(call.expected(), laptop.refusal(call.script()));
+    }
+
+    @ParameterizedTest
+    @LongRunning
+    @Tag("share-16")
+    @MethodSource("io.spg99.tests.deployment.ContainerCases#volumes")
+    void aVolumeKeepsTheData(Volume volume) throws IOException {
+        String project = project(volume);
+        write(project);
+        assertKeptOverDownAndUp(project);
+        laptop.run(project + "docker compose down --volumes");
+    }
+
+    /** With the second path, release 0.3.0 has written to an anonymous volume, which Compose hands to the new container. */
+    @Test
+    @LongRunning
+    @Tag("share-16")
+    void theDataOfThePreviousImageOpens() throws IOException {
+        lab.share(Packages.previousImage(), "previous.tar.gz");
+        laptop.run(
+                "docker load --input /share/previous.tar.gz; docker tag spg99:%s spg99".formatted(Packages.version()));
+        for (String path : List.of("/var/lib/spg99", "/var/lib/postgresql/data")) {
+            String project = project(new Volume(path, "", "volumes: [data:%s]".formatted(path)));
+            write(project + "export IMAGE=spg99:" + Packages.PREVIOUS + "\n");
+            laptop.run(project + "docker compose exec -T db psql app -c 'CREATE DATABASE copy TEMPLATE app'");
+            laptop.run(project + UP);
+            assertKeptOverDownAndUp(project);
+            assertHas(
+                    "100000",
+                    laptop.run(project + "docker compose exec -T db psql copy -Atc 'SELECT count(*) FROM kept'"));
+            laptop.run(project + "docker compose down --volumes");
+        }
     }
 
     @Test

@@ -11,6 +11,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -23,8 +25,8 @@ final class Packages {
     /** The tag of the previous release's image. */
     static final String PREVIOUS = "0.0.0-previous";
 
-    /** An image's build includes a run of the platform. */
-    private static final Duration BUILD_LIMIT = Limits.HANG.multipliedBy(3);
+    /** An image's build installs packages, and runs the platform. */
+    private static final Duration BUILD_LIMIT = Limits.HANG.multipliedBy(4);
 
     private Packages() {}
 
@@ -44,16 +46,30 @@ final class Packages {
 
     /** Builds the image once for all tests of a build. */
     static synchronized Path image() throws IOException {
+        assumeTrue(Files.exists(base()), "the image's base is missing: run .ci/install as root");
         Path place = Prepared.directory("container").orElseThrow();
-        Path image = place.resolve(Files.getLastModifiedTime(archive()).toMillis() + ".tar.gz");
+        List<Path> inputs = new ArrayList<>(List.of(archive(), DISTRIBUTION.resolveSibling("Dockerfile")));
+        inputs.addAll(FileTree.children(DISTRIBUTION.resolve("image")));
+        Path image = place.resolve(inputs.stream()
+                        .mapToLong(input -> input.toFile().lastModified())
+                        .max()
+                        .orElseThrow() + ".tar.gz");
         if (Files.notExists(image)) {
             FileTree.delete(place);
             build(image, """
                     ln -s "$ARCHIVE" .
-                    sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z .
+                    # The developer's own images stay as they are. Overlays do not nest.
+                    [ "$(stat --file-system --format=%T .)" = overlayfs ] && driver=vfs || driver=overlay
+                    printf '[storage]\\ndriver="%s"\\ngraphroot="%s"\\nrunroot="%s"\\n' $driver "$PWD/images" "$PWD/run" >storage.conf
+                    export CONTAINERS_STORAGE_CONF="$PWD/storage.conf" BUILDAH_ISOLATION=chroot SPG99_IMAGE_BUILDER=buildah
+                    unshare --mount sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z .
                     """);
         }
         return image;
+    }
+
+    private static Path base() {
+        return InstalledTools.directory("image-base/root.tar");
     }
 
     /**
@@ -89,11 +105,18 @@ final class Packages {
                 new ProcessBuilder("sh", "-ec", script + "mv ./*-image-*.tar.gz \"$0\"", image.toString());
         builder.environment()
                 .putAll(Map.of(
-                        "JAVA_HOME", System.getProperty("java.home"),
-                        "ARCHIVE", archive().toString(),
-                        "VERSION", version(),
-                        "DISTRIBUTION", DISTRIBUTION.toString(),
-                        "RELEASES", InstalledTools.directory("releases").toString()));
+                        "JAVA_HOME",
+                        System.getProperty("java.home"),
+                        "ARCHIVE",
+                        archive().toString(),
+                        "VERSION",
+                        version(),
+                        "SPG99_IMAGE_BASE",
+                        base().toString(),
+                        "DISTRIBUTION",
+                        DISTRIBUTION.toString(),
+                        "RELEASES",
+                        InstalledTools.directory("releases").toString()));
         try {
             Command.start(builder.directory(work.toFile())).output(BUILD_LIMIT);
         } finally {

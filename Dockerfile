@@ -1,0 +1,45 @@
+# The container image of SPG99. docs/operations/docker.md says how to use it.
+# BASE is any image of Debian 13.
+ARG BASE=docker.io/library/debian:13-slim
+
+# This stage leaves the unpacked archive in /spg99. 'mvn -Pimage package' replaces it with the archive that it has built.
+FROM ${BASE} AS build
+RUN apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        gcc git libc6-dev maven openjdk-25-jdk-headless
+WORKDIR /source
+COPY . .
+RUN --mount=type=cache,target=/root/.m2/repository \
+    mvn --batch-mode --no-transfer-progress -Dunchecked -Dmaven.test.skip=true --projects distribution --also-make package \
+    && mkdir /spg99 \
+    && tar --extract --file distribution/target/packages/spg99-*.tar.gz --directory /spg99 --strip-components 1
+
+FROM ${BASE}
+# The user postgres is a second name of spg99. Debian's package must create no cluster, and its TLS key is removed,
+# because all containers would share it.
+RUN groupadd --gid 10099 spg99 \
+    && groupadd --gid 10099 --non-unique postgres \
+    && useradd --uid 10099 --gid 10099 --home-dir /var/lib/spg99 --shell /bin/bash spg99 \
+    && useradd --uid 10099 --gid 10099 --home-dir /var/lib/spg99 --shell /bin/bash --non-unique postgres \
+    && mkdir -p /etc/postgresql-common/createcluster.d \
+    && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/spg99.conf \
+    && apt-get update \
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+        less openjdk-25-jre-headless postgresql-17 postgresql-17-pgvector procps tzdata-legacy xz-utils zstd \
+    && apt-get clean \
+    && rm -rf /var/lib/apt/lists/* /etc/ssl/*/ssl-cert-snakeoil.*
+ENV HOME=/var/lib/spg99 LC_ALL=C.UTF-8 PGUSER=postgres PGPASSFILE=/run/postgresql/pgpass SPG99_TRAINING=off \
+    PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/usr/lib/postgresql/17/bin
+COPY --from=build /spg99 /usr/lib/spg99
+COPY --chmod=755 distribution/image/prepare /usr/lib/spg99/image/
+RUN /usr/lib/spg99/image/prepare
+COPY --chmod=755 distribution/image/* /usr/lib/spg99/image/
+
+LABEL org.opencontainers.image.title=SPG99 org.opencontainers.image.description="Serverless PostgreSQL on stock PostgreSQL 17"
+WORKDIR /var/lib/spg99
+# These two stay writable under --read-only.
+VOLUME /var/lib/spg99 /run/postgresql
+EXPOSE 5432 6432 8080 8443 8558 17355 17356 17357
+HEALTHCHECK --interval=2s --timeout=5s --retries=15 --start-period=5m CMD ["/usr/lib/spg99/image/health"]
+ENTRYPOINT ["/usr/lib/spg99/image/entrypoint"]
+CMD ["postgres"]

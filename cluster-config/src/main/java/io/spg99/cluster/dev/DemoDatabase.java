@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 final class DemoDatabase {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final int COMMITS = 5000;
+    private static final int COMMITS_PER_ROUND = 42;
     private static final int CREATED = 201;
     private static final int ACCEPTED = 202;
     private static final int NOT_FOUND = 404;
@@ -64,7 +64,7 @@ final class DemoDatabase {
         }
     }
 
-    /** Commits through the whole chain some thousand times, then stops and wakes a database {@code rounds} times. */
+    /** Commits through the whole chain many times, then stops and wakes a database {@code rounds} times. */
     static void train(
             String url, String key, Credentials login, String gateway, String tenant, String database, int rounds)
             throws IOException {
@@ -74,7 +74,7 @@ final class DemoDatabase {
             String path = "/v2/tenants/" + tenant + "/dbs/" + database;
             try (Connection connection = DriverManager.getConnection(jdbcUrl, login.pgUser(), login.password());
                     PreparedStatement commit = connection.prepareStatement("SELECT pg_current_xact_id()")) {
-                for (int i = 0; i < COMMITS; i++) {
+                for (int i = 0; i < rounds * COMMITS_PER_ROUND; i++) {
                     commit.execute();
                 }
             }

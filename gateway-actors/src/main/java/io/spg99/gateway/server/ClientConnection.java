@@ -12,6 +12,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.spg99.gateway.wire.ServerMessages;
 import io.spg99.gateway.wire.SqlError;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -87,7 +88,7 @@ final class ClientConnection {
         this.gateway = gateway;
         this.channel = channel;
         remote = TrustedSocket.owner(channel).isPresent()
-                ? new InetSocketAddress("127.0.0.1", 0)
+                ? new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)
                 : channel.remoteAddress();
         tls = gateway.tls().generated;
         id = Long.toHexString(gateway.ids().incrementAndGet());

@@ -28,7 +28,8 @@ RUN groupadd --gid 10099 spg99 \
         less openjdk-25-jre-headless postgresql-17 postgresql-17-pgvector procps tzdata-legacy xz-utils zstd \
     && apt-get clean \
     && rm -rf /var/lib/apt/lists/* /etc/ssl/*/ssl-cert-snakeoil.*
-ENV HOME=/var/lib/spg99 LC_ALL=C.UTF-8 PGUSER=postgres PGPASSFILE=/run/postgresql/pgpass SPG99_TRAINING=off \
+ENV HOME=/var/lib/spg99 LC_ALL=C.UTF-8 SPG99_TRAINING=off \
+    PGHOST=/run/postgresql,127.0.0.1 PGUSER=postgres PGPASSFILE=/run/postgresql/pgpass \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/usr/lib/postgresql/17/bin
 COPY --from=build /spg99 /usr/lib/spg99
 COPY --chmod=755 distribution/image/prepare /usr/lib/spg99/image/

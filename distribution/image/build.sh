@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds the Dockerfile around the archive that Maven has made: build.sh <version> <time> <directory of the packages>.
+# Builds the Dockerfile around the archive that Maven has made: build.sh <version> <time> <directory of the packages> [plain].
+# With "plain", the result is not compressed.
 # SPG99_IMAGE_BUILDER chooses docker, podman or buildah. SPG99_IMAGE_BASE names another image of Debian 13, or a tar file
 # with its root.
 set -eu
-version=$1 time=$2 out=$(CDPATH='' cd -- "$3" && pwd -P)
+version=$1 time=$2 form=${4:-} out=$(CDPATH='' cd -- "$3" && pwd -P)
 home=$(CDPATH='' cd -- "$(dirname -- "$0")/../.." && pwd -P)
 base=${SPG99_IMAGE_BASE:-} builder=${SPG99_IMAGE_BUILDER:-}
 case $(uname -m) in
@@ -51,5 +52,7 @@ if [ "$builder" = buildah ]; then
 else
     "$builder" save --output "$work/image.tar" "$@"
 fi
-gzip --no-name --fast "$work/image.tar"
-mv "$work/image.tar.gz" "$out/spg99-$version-image-$architecture.tar.gz"
+file=$work/spg99-$version-image-$architecture.tar
+mv "$work/image.tar" "$file"
+[ "$form" = plain ] || gzip --no-name --fast "$file"
+mv "$file"* "$out"

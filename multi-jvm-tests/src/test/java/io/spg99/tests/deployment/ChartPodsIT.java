@@ -1,5 +1,6 @@
 package io.spg99.tests.deployment;
 
+import org.junit.jupiter.api.TestReporter;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -48,9 +49,11 @@ class ChartPodsIT {
     private Machine operator;
 
     @BeforeEach
-    void startCluster() throws IOException {
+    void startCluster(TestReporter progress) throws IOException {
         lab = Lab.open();
+        progress.publishEntry("The image is built: " + Packages.image());
         cluster = Kubernetes.start(lab);
+        progress.publishEntry("The kubelets have the image.");
         operator = cluster.operator();
         cluster.enterNamespace("db");
     }

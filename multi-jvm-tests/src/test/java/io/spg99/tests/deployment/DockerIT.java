@@ -1,5 +1,6 @@
 package io.spg99.tests.deployment;
 
+import org.junit.jupiter.api.TestReporter;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -48,13 +49,14 @@ class DockerIT {
     private static Machine laptop;
 
     @BeforeAll
-    static void loadImage() throws IOException {
+    static void loadImage(TestReporter progress) throws IOException {
         lab = Lab.open();
-        lab.share(Packages.image(), "image.tar.gz");
+        lab.share(Packages.image(), "image.tar");
+progress.publishEntry("The image is built.");
         lab.share(Lab.RESOURCES.resolve("clients"), "clients");
         laptop = lab.boot("laptop", 1, "laptop");
         laptop.await("docker info");
-        laptop.run("docker load --input /share/image.tar.gz");
+        laptop.start("docker load --input /share/image.tar").output(Packages.IMAGE_LIMIT);
     }
 
     @AfterAll
@@ -203,11 +205,12 @@ class DockerIT {
     @Test
     @LongRunning
     @Tag("share-16")
-    void theDataOfThePreviousImageOpens() throws IOException {
+    void theDataOfThePreviousImageOpens(TestReporter progress) throws IOException {
         lab.share(Packages.previousImage(), "previous.tar.gz");
         laptop.run(
                 "docker load --input /share/previous.tar.gz; docker tag spg99:%s spg99".formatted(Packages.version()));
         for (String path : List.of("/var/lib/spg99", "/var/lib/postgresql/data")) {
+            progress.publishEntry(path);
             String project = project(new Volume(path, "", "volumes: [data:%s]".formatted(path)));
             write(project + "export IMAGE=spg99:" + Packages.PREVIOUS + "\n");
             laptop.run(project + "docker compose exec -T db psql app -c 'CREATE DATABASE copy TEMPLATE app'");

@@ -48,10 +48,14 @@ record Kubernetes(Lab lab, Machine operator, List<Machine> workers) {
     }
 
     void load(Path image, String name) throws IOException {
-        lab.share(image, name + ".tar.gz");
-        operator.run("gzip -d /share/%s.tar.gz".formatted(name));
+        lab.share(image, name + ".archive");
+        List<Command> imports = new ArrayList<>();
         for (Machine worker : workers) {
-            worker.run("ctr --namespace k8s.io images import /share/%s.tar".formatted(name));
+            // With --force, gzip passes an uncompressed archive on.
+imports.add(worker.start("gzip -dc --force /share/%s.archive | ctr --namespace k8s.io images import -".formatted(name)));
+}
+for (Command running : imports) {
+running.output(Packages.IMAGE_LIMIT);
         }
     }
 

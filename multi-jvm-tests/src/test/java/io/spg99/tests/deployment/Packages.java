@@ -25,8 +25,8 @@ final class Packages {
     /** The tag of the previous release's image. */
     static final String PREVIOUS = "0.0.0-previous";
 
-    /** An image's build installs packages, and runs the platform. */
-    private static final Duration BUILD_LIMIT = Limits.HANG.multipliedBy(4);
+    /** An image has a gigabyte, and its build installs packages, and runs the platform. */
+    static final Duration IMAGE_LIMIT = Limits.HANG.multipliedBy(6);
 
     private Packages() {}
 
@@ -53,7 +53,7 @@ final class Packages {
         Path image = place.resolve(inputs.stream()
                         .mapToLong(input -> input.toFile().lastModified())
                         .max()
-                        .orElseThrow() + ".tar.gz");
+                        .orElseThrow() + ".tar");
         if (Files.notExists(image)) {
             FileTree.delete(place);
             build(image, """
@@ -62,7 +62,7 @@ final class Packages {
                     [ "$(stat --file-system --format=%T .)" = overlayfs ] && driver=vfs || driver=overlay
                     printf '[storage]\\ndriver="%s"\\ngraphroot="%s"\\nrunroot="%s"\\n' $driver "$PWD/images" "$PWD/run" >storage.conf
                     export CONTAINERS_STORAGE_CONF="$PWD/storage.conf" BUILDAH_ISOLATION=chroot SPG99_IMAGE_BUILDER=buildah
-                    unshare --mount sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z .
+                    unshare --mount sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z . plain
                     """);
         }
         return image;
@@ -102,7 +102,7 @@ final class Packages {
     private static void build(Path image, String script) throws IOException {
         Path work = Files.createDirectories(image.resolveSibling("work"));
         ProcessBuilder builder =
-                new ProcessBuilder("sh", "-ec", script + "mv ./*-image-*.tar.gz \"$0\"", image.toString());
+                new ProcessBuilder("sh", "-ec", script + "mv ./*-image-* \"$0\"", image.toString());
         builder.environment()
                 .putAll(Map.of(
                         "JAVA_HOME",
@@ -118,7 +118,7 @@ final class Packages {
                         "RELEASES",
                         InstalledTools.directory("releases").toString()));
         try {
-            Command.start(builder.directory(work.toFile())).output(BUILD_LIMIT);
+            Command.start(builder.directory(work.toFile())).output(IMAGE_LIMIT);
         } finally {
             FileTree.delete(work);
         }

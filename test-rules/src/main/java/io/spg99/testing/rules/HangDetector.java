@@ -1,5 +1,6 @@
 package io.spg99.testing.rules;
 
+import org.junit.platform.engine.reporting.ReportEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,6 +54,12 @@ public final class HangDetector implements TestExecutionListener {
     public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
         cancelDeadline(test);
         parent(test).ifPresent(this::restartDeadlines);
+    }
+
+    /** A test with several long steps reports the end of each. */
+    @Override
+    public synchronized void reportingEntryPublished(TestIdentifier test, ReportEntry entry) {
+        restartDeadlines(test);
     }
 
     /** The deadline of a test comes before those of its parents, so the report names the test itself. */

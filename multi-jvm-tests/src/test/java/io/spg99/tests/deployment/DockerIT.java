@@ -1,6 +1,5 @@
 package io.spg99.tests.deployment;
 
-import org.junit.jupiter.api.TestReporter;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,6 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -52,7 +52,7 @@ class DockerIT {
     static void loadImage(TestReporter progress) throws IOException {
         lab = Lab.open();
         lab.share(Packages.image(), "image.tar");
-progress.publishEntry("The image is built.");
+        progress.publishEntry("The image is built.");
         lab.share(Lab.RESOURCES.resolve("clients"), "clients");
         laptop = lab.boot("laptop", 1, "laptop");
         laptop.await("docker info");

@@ -52,10 +52,11 @@ record Kubernetes(Lab lab, Machine operator, List<Machine> workers) {
         List<Command> imports = new ArrayList<>();
         for (Machine worker : workers) {
             // With --force, gzip passes an uncompressed archive on.
-imports.add(worker.start("gzip -dc --force /share/%s.archive | ctr --namespace k8s.io images import -".formatted(name)));
-}
-for (Command running : imports) {
-running.output(Packages.IMAGE_LIMIT);
+            imports.add(worker.start(
+                    "gzip -dc --force /share/%s.archive | ctr --namespace k8s.io images import -".formatted(name)));
+        }
+        for (Command running : imports) {
+            running.output(Packages.IMAGE_LIMIT);
         }
     }
 

@@ -101,8 +101,7 @@ final class Packages {
 
     private static void build(Path image, String script) throws IOException {
         Path work = Files.createDirectories(image.resolveSibling("work"));
-        ProcessBuilder builder =
-                new ProcessBuilder("sh", "-ec", script + "mv ./*-image-* \"$0\"", image.toString());
+        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", script + "mv ./*-image-* \"$0\"", image.toString());
         builder.environment()
                 .putAll(Map.of(
                         "JAVA_HOME",

@@ -4,7 +4,9 @@ ARG BASE=docker.io/library/debian:13-slim
 
 # This stage leaves the unpacked archive in /spg99. 'mvn -Pimage package' replaces it with the archive that it has built.
 FROM ${BASE} AS build
-RUN apt-get update \
+# Java's package fails without a directory for manual pages, which a slim base may lack.
+RUN mkdir -p /usr/share/man/man1 \
+    && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         gcc git libc6-dev maven openjdk-25-jdk-headless
 WORKDIR /source
@@ -21,7 +23,7 @@ RUN groupadd --gid 10099 spg99 \
     && groupadd --gid 10099 --non-unique postgres \
     && useradd --uid 10099 --gid 10099 --home-dir /var/lib/spg99 --shell /bin/bash spg99 \
     && useradd --uid 10099 --gid 10099 --home-dir /var/lib/spg99 --shell /bin/bash --non-unique postgres \
-    && mkdir -p /etc/postgresql-common/createcluster.d \
+    && mkdir -p /usr/share/man/man1 /etc/postgresql-common/createcluster.d \
     && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/spg99.conf \
     && apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \

@@ -1,6 +1,6 @@
 # The container image of SPG99. docs/operations/docker.md says how to use it.
 # BASE is any image of Debian 13.
-ARG BASE=docker.io/library/debian:13-slim
+ARG BASE=debian:13-slim
 
 # This stage leaves the unpacked archive in /spg99. 'mvn -Pimage package' replaces it with the archive that it has built.
 FROM ${BASE} AS build

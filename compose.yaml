@@ -6,7 +6,7 @@ services:
     build:
       context: .
       args:
-        BASE: ${SPG99_IMAGE_BASE:-docker.io/library/debian:13-slim}
+        BASE: ${SPG99_IMAGE_BASE:-debian:13-slim}
     # The image is in no registry.
     pull_policy: never
     environment:

@@ -191,6 +191,12 @@ class DockerIT {
     }
 
     @ParameterizedTest
+    @MethodSource("io.spg99.tests.deployment.ContainerCases#places")
+    void theDataGoesWhereItOutlastsTheContainer(Call call) throws IOException {
+        assertHas(call.expected(), laptop.run(call.script()));
+    }
+
+    @ParameterizedTest
     @LongRunning
     @Tag("share-16")
     @MethodSource("io.spg99.tests.deployment.ContainerCases#volumes")

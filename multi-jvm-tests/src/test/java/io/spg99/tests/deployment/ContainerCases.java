@@ -119,16 +119,48 @@ final class ContainerCases {
         String stock = "/var/lib/postgresql/data";
         String old = "mkdir .spg99; touch .spg99/spg99.json";
         return List.of(
-                place("a named volume before an anonymous one", "-v named:/var/lib/spg99 -v " + stock, "true", "[/var/lib/spg99/.spg99]"),
-                place("the same among the stock paths", "-v named:/var/lib/postgresql -v " + stock, "true", "[/var/lib/postgresql/spg99]"),
+                place(
+                        "a named volume before an anonymous one",
+                        "-v named:/var/lib/spg99 -v " + stock,
+                        "true",
+                        "[/var/lib/spg99/.spg99]"),
+                place(
+                        "the same among the stock paths",
+                        "-v named:/var/lib/postgresql -v " + stock,
+                        "true",
+                        "[/var/lib/postgresql/spg99]"),
                 place("no move into a tmpfs", "--tmpfs " + stock, old, "[/var/lib/spg99/.spg99]"),
                 place("a move into a named volume", "-v named:" + stock, old, "[" + stock + "/.spg99]"),
-                place("a killed move", "-v named:" + stock, old + "; cp -a .spg99 " + stock + "/.spg99.part; mv .spg99 .spg99.moved", "[" + stock + "/.spg99]"),
-                place("data without its marker", "-v named:" + stock, "mkdir -p " + stock + "/.spg99/objects", "[" + stock + "/.spg99]"),
-                place("a volume as the working directory", "-v named:/data -w /data", "chown spg99 .", "[/data/.spg99]"),
-                place("PGDATA below existing data", "-v named:/pg -e PGDATA=/pg/new", "mkdir /pg/spg99; touch /pg/spg99/spg99.json", "the platform in /pg/spg99 is not used"),
-                place("a volume that is gone", "", "ln -s /pg/spg99 .spg99", "the last start had its data in /pg/spg99"),
-                place("a volume beside the stock path", "-v named:/var/lib/postgresql/pgdata", "true", "does not get the data"));
+                place(
+                        "a killed move",
+                        "-v named:" + stock,
+                        old + "; cp -a .spg99 " + stock + "/.spg99.part; mv .spg99 .spg99.moved",
+                        "[" + stock + "/.spg99]"),
+                place(
+                        "data without its marker",
+                        "-v named:" + stock,
+                        "mkdir -p " + stock + "/.spg99/objects",
+                        "[" + stock + "/.spg99]"),
+                place(
+                        "a volume as the working directory",
+                        "-v named:/data -w /data",
+                        "chown spg99 .",
+                        "[/data/.spg99]"),
+                place(
+                        "PGDATA below existing data",
+                        "-v named:/pg -e PGDATA=/pg/new",
+                        "mkdir /pg/spg99; touch /pg/spg99/spg99.json",
+                        "the platform in /pg/spg99 is not used"),
+                place(
+                        "a volume that is gone",
+                        "",
+                        "ln -s /pg/spg99 .spg99",
+                        "the last start had its data in /pg/spg99"),
+                place(
+                        "a volume beside the stock path",
+                        "-v named:/var/lib/postgresql/pgdata",
+                        "true",
+                        "does not get the data"));
     }
 
     private static Call place(String name, String options, String before, String expected) {
@@ -178,8 +210,11 @@ final class ContainerCases {
                         "a missing secret",
                         "docker run --rm -e POSTGRES_PASSWORD_FILE=/none spg99",
                         "POSTGRES_PASSWORD_FILE names /none"),
-                new Call("passwords on a shared socket", RUN + "-e POSTGRES_INITDB_ARGS=--auth=md5 -v ./socket:/var/run/postgresql spg99", "is shared"),
- new Call("trust", RUN + "-e POSTGRES_HOST_AUTH_METHOD=trust spg99", "trust is not supported"),
+                new Call(
+                        "passwords on a shared socket",
+                        RUN + "-e POSTGRES_INITDB_ARGS=--auth=md5 -v ./socket:/var/run/postgresql spg99",
+                        "is shared"),
+                new Call("trust", RUN + "-e POSTGRES_HOST_AUTH_METHOD=trust spg99", "trust is not supported"),
                 new Call("a parameter for access", RUN + "spg99 -c hba_file=/etc/hba", "hba_file cannot be applied"),
                 new Call("an unknown option", RUN + "spg99 postgres -Z", "no option -Z"),
                 new Call("an unknown command", RUN + "spg99 migrate", "unknown command 'migrate'"));

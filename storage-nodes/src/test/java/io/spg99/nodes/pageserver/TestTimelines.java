@@ -51,7 +51,6 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
 import io.spg99.testing.TestServers;
-import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.net.URLEncoder;

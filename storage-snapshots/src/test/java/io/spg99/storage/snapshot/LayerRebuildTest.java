@@ -1,19 +1,18 @@
 package io.spg99.storage.snapshot;
 
-import io.spg99.storage.readthrough.RelationFile;
-import java.nio.ByteBuffer;
-import io.spg99.storage.readthrough.UnreadableBlocksException;
-import java.util.concurrent.CompletionStage;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.readthrough.UnreadableBlocksException;
 import io.spg99.storage.snapshot.SnapshotFile.Run;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -353,15 +353,17 @@ class LayerRebuildTest {
         }
     }
 
-
     @Test
     void aServerDoesNotRepeatTheReadOfATruncatedLayer() throws IOException {
         Manifest manifest = golden(FORMAT_10);
         overwrite(manifest, new byte[LayerFormat.HEADER]);
 
-        CompletionStage<ByteBuffer> read = new SnapshotBlocks(new SnapshotReader(store, manifest, directory), Runnable::run)
+        CompletionStage<ByteBuffer> read = new SnapshotBlocks(
+                        new SnapshotReader(store, manifest, directory), Runnable::run)
                 .read(RelationFile.parse(PATH).orElseThrow(), 0, 1);
 
-        assertEquals(UnreadableBlocksException.class, read.toCompletableFuture().exceptionNow().getClass());
+        assertEquals(
+                UnreadableBlocksException.class,
+                read.toCompletableFuture().exceptionNow().getClass());
     }
 }

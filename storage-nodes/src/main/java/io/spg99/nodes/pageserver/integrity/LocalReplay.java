@@ -1,6 +1,5 @@
 package io.spg99.nodes.pageserver.integrity;
 
-import io.spg99.storage.replication.ReplicationException;
 import io.spg99.nodes.pageserver.RedoJob;
 import io.spg99.nodes.pageserver.SnapshotMaker;
 import io.spg99.storage.file.FileTree;
@@ -10,6 +9,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.OverlayStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.pages.PageKeys;
+import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.retention.FallbackSearch;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;

@@ -441,8 +441,8 @@ final class TestTimelines implements AutoCloseable {
             assertEquals(Optional.empty(), tryToStart(prepared));
         }
 
-        /** Returns the end of the generation if it does not come up. */
-        Optional<GenerationEvent.Ended> tryToStart(QuorumReply.Prepared prepared) {
+        /** Returns the reason if the generation does not come up. */
+        Optional<Object> tryToStart(QuorumReply.Prepared prepared) {
             current = Optional.of(prepared);
             owner = safekeepers.kit().createTestProbe(GenerationEvent.class);
             actor = safekeepers
@@ -469,10 +469,15 @@ final class TestTimelines implements AutoCloseable {
                 return Optional.of(assertInstanceOf(GenerationEvent.Ended.class, first));
             }
             writer = accepting.writer();
-            safekeepers.ask(
+            QuorumReply reply = safekeepers.ask(
                     quorum,
-                    QuorumReply.Following.class,
+                    QuorumReply.class,
                     asker -> new QuorumCommand.Follow(generation, writer, asker, events.getRef()));
+            // The Safekeepers cannot log in to a server whose roles are damaged.
+            if (!(reply instanceof QuorumReply.Following)) {
+                kill();
+                return Optional.of(reply);
+            }
             GenerationEvent second = nextChange(owner);
             if (second instanceof GenerationEvent.Configured done) {
                 configured = done.version();

@@ -59,12 +59,6 @@ class ReadThroughPostgresTest {
     private static final String HEAP_CHECKS = "select count(*) from pg_class c, lateral verify_heapam(c.oid) v"
             + " where c.relkind in ('r', 't', 'm') and c.relam = 2 and c.relpersistence = 'p'";
 
-    private static final String STANDBY = """
-            primary_conninfo = 'host=%s user=postgres'
-            max_standby_streaming_delay = 0
-            client_connection_check_interval = 50
-            """;
-
     private Path original;
     private ReadThroughLibrary library;
     private String hashes;
@@ -318,11 +312,11 @@ class ReadThroughPostgresTest {
                 Started standby = start(
                         source,
                         new ReadThroughSettings(never, never, Duration.ofMillis(50), Long.MAX_VALUE),
-                        Map.of(
-                                "standby.signal",
-                                "",
-                                "postgresql.auto.conf",
-                                STANDBY.formatted(primary.cluster().pgdata)));
+                        Map.of("standby.signal", "", "postgresql.auto.conf", """
+                                primary_conninfo = 'host=%s user=postgres'
+                                max_standby_streaming_delay = 0
+                                client_connection_check_interval = 50
+                                """.formatted(primary.cluster().pgdata)));
                 Connection writer = primary.cluster().connect("postgres");
                 Connection watcher = standby.cluster().connect("postgres");
                 Connection patient = standby.cluster().connect("postgres");

@@ -462,7 +462,9 @@ public final class Boot {
             wake.ifPresent(current -> current.ended("follow"));
             return readyWhenComplete(starting.follows());
         }
-        return Step.act(() -> kill("the Safekeepers do not stream the writer's WAL: " + Outcome.why(outcome)));
+        // A server that cannot read its roles refuses the Safekeepers too.
+        return Step.act(() -> kill("the Safekeepers do not stream the writer's WAL: " + Outcome.why(outcome)
+                + "; if they are healthy, look for damage with 'spg99 db verify'"));
     }
 
     public Step.Go onConfigured(Existing database, GenerationEvent.Configured event) {

@@ -66,7 +66,9 @@ class IntegrityIT {
                             listed.path("checked_by").asText(),
                             listed.at("/damage/0/effect").asText()));
             recovery.backUpKeys();
-            assertCheckNames(recovery, layer, "--check", "--replay");
+            String report = recovery.recover("--check", "--replay");
+            assertTrue(report.contains("DAMAGED: " + layer), report);
+            assertTrue(report.contains("replayed from an earlier snapshot"), report);
 
             JsonNode repair = run(api, SHOP, "repair");
             assertEquals(0, repair.path("damaged").asInt(), repair::toString);

@@ -79,7 +79,8 @@ class SettingsFileTest {
                         "knows-safekeeper-groups",
                         "reads-format-7",
                         "reads-format-8",
-                        "reads-format-9"),
+                        "reads-format-9",
+                        "reads-format-10"),
                 all.getStringList("pekko.cluster.roles"));
     }
 

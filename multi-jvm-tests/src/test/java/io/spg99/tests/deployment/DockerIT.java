@@ -66,8 +66,9 @@ class DockerIT {
         }
     }
 
+    /** Leaves out the notice that a client gets if its wake is slow. */
     private static String run(String script) throws IOException {
-        return laptop.run(LOGIN + script);
+        return laptop.run(LOGIN + script).replaceAll("NOTICE: .* is waking up\n", "");
     }
 
     private static void assertHas(String expected, String output) {
@@ -263,7 +264,7 @@ class DockerIT {
         laptop.await(
                 "test \"$(docker inspect --format '{{.State.Health.Status}}' again)\" = healthy || { docker logs again; false; }");
         String query = "psql 'postgres://shop:secret@127.0.0.1:15432/shop?sslmode=%s' -Atc 'SELECT count(*) FROM item'";
-        assertEquals("0", laptop.run(query.formatted("require")));
+        assertEquals("0", run(query.formatted("require")));
         assertHas("encrypted connections only", laptop.refusal(query.formatted("disable")));
         assertEquals(
                 Packages.version(),

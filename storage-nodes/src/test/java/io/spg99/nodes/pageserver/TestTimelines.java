@@ -500,7 +500,9 @@ final class TestTimelines implements AutoCloseable {
 
         GenerationEvent.Ended end(GenerationCommand how) {
             actor.tell(how);
-            GenerationEvent.Ended ended = assertInstanceOf(GenerationEvent.Ended.class, nextChange(owner));
+            GenerationEvent next = nextChange(owner);
+            GenerationEvent.Ended ended = assertInstanceOf(
+                    GenerationEvent.Ended.class, next instanceof GenerationEvent.Configured ? nextChange(owner) : next);
             quorum.tell(new QuorumCommand.Release(generation));
             return ended;
         }

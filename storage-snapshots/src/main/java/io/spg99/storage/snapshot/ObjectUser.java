@@ -1,7 +1,6 @@
 package io.spg99.storage.snapshot;
 
 import io.spg99.storage.object.ObjectStore;
-import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -61,7 +60,7 @@ public record ObjectUser(TimelineId timeline, String manifest) {
 
     /** Returns the manifests of all users of one object. Blocks. */
     public static List<Manifest> manifestsOf(ObjectStore objects, String key) throws IOException {
-        return read(objects, ofObjectsOf(objects, PageKeys.timelineOf(key)).getOrDefault(key, List.of()));
+        return read(objects, ofObjectsOf(objects, StoredLayer.ownerOf(key)).getOrDefault(key, List.of()));
     }
 
     /** Blocks. */

@@ -2,7 +2,6 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
-import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -91,7 +90,7 @@ public final class SnapshotDamage {
 
         for (StoredObject object : new SnapshotStore(objects, manifest.timeline()).objectsOf(manifest)) {
             String key = object.key();
-            TimelineId owner = PageKeys.timelineOf(key);
+            TimelineId owner = StoredLayer.ownerOf(key);
             if (listed.add(owner)) {
                 List<String> listing = objects.list(new SnapshotStore(objects, owner).layers());
                 stored.addAll(listing);

@@ -95,9 +95,13 @@ public final class StoredLayer {
                 || LayerFormat.tail(blocks) > bytes - LayerFormat.HEADER) {
             return Optional.empty();
         }
-        TimelineId owner = new TimelineId(key.split("/", -1)[1]);
+        TimelineId owner = ownerOf(key);
         LayerCopy copy = new LayerCopy(new LayerIndex.Source(key, owner, blocks, bytes), place);
         return copy.problem().isEmpty() ? Optional.of(copy.absent()) : Optional.empty();
+    }
+
+    static TimelineId ownerOf(String key) {
+        return new TimelineId(key.split("/", -1)[1]);
     }
 
     public String key() {

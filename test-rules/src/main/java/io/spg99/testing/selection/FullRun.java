@@ -4,9 +4,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The integration tests of {@code .ci/run}. That script always runs all unit tests. */
+/**
+ * The tests of {@code .ci/run}, in two parts. The first part has what always runs, which includes all unit tests. Its time
+ * shows how fast the machine is, and the second part takes as many of the other chosen tests as fit into the rest.
+ */
 final class FullRun {
 
     /** Why a test runs. The first reason that applies counts. */
@@ -23,16 +27,21 @@ final class FullRun {
         }
     }
 
-    /**
-     * The sum of budgets that a change may add to a run. Without a limit, a change of a common fixture would add every
-     * class, and the run would pass CI's time limit on a slow machine.
-     */
+    /** The sum of budgets that a change may add to a run. A change of a common fixture would otherwise add every class. */
     static final int TOUCHED_SECONDS = 900;
+
+    /** A run plans to end by then. CI cuts it off at 90 minutes, and a plan can be wrong. */
+    static final int PLANNED_SECONDS = 72 * 60;
+
+    /** Long tests have no budgets. This is the budget of all those of one share. */
+    static final int SHARE_SECONDS = 360;
 
     private final Project project;
     private final Change change;
     private final Rotation rotation;
     private final int share;
+    private final long testsInShare;
+    private final Set<TestMethod> promised;
 
     /** The classes that only the change selects, the changed ones first, and then the cheapest. */
     private final List<TestSource> touched;
@@ -44,13 +53,20 @@ final class FullRun {
         this.change = change;
         this.rotation = rotation;
         this.share = rotation.shareAmong(project.shares());
+        this.testsInShare = project.methods().stream()
+                .filter(method -> method.shares().contains(share))
+                .count();
+        this.promised = project.integrationTests().stream()
+                .flatMap(test -> test.methods().stream())
+                .filter(project::isPromised)
+                .collect(Collectors.toUnmodifiableSet());
         this.touched = project.integrationTests().stream()
                 .filter(test -> !isInThird(test) && change.touches(test))
                 .filter(test -> test.methods().stream().anyMatch(method -> !method.isLong() && !alwaysRuns(method)))
                 .sorted(Comparator.comparing((TestSource test) -> !change.edits(test))
                         .thenComparingInt(project::budgetOf))
                 .toList();
-        this.touchedInTime = project.fitting(touched, TOUCHED_SECONDS);
+        this.touchedInTime = Project.fitting(touched, project::budgetOf, TOUCHED_SECONDS);
     }
 
     private boolean isInThird(TestSource test) {
@@ -58,7 +74,7 @@ final class FullRun {
     }
 
     private boolean alwaysRuns(TestMethod method) {
-        return method.isQuick() || project.isPromised(method);
+        return method.isQuick() || promised.contains(method);
     }
 
     private Optional<Reason> reason(TestSource test, TestMethod method) {
@@ -72,47 +88,97 @@ final class FullRun {
         return touchedInTime.contains(test) ? Optional.of(Reason.TOUCHED) : Optional.empty();
     }
 
-    private List<TestMethod> methodsOf(TestSource test) {
+    /** Maven itself leaves out the long tests of the other shares. */
+    private List<TestMethod> runnable(TestSource test) {
         return test.methods().stream()
-                .filter(method -> reason(test, method).isPresent())
+                .filter(method -> !method.isLong() || method.shares().contains(share))
                 .toList();
     }
 
-    /** Returns the classes of which at least one test must run. */
-    List<TestSource> chosen() {
-        return project.sources().stream()
-                .filter(test ->
-                        test.isIntegrationTest() ? !methodsOf(test).isEmpty() : test.isUnitTest() && !test.isLong())
+    private List<TestMethod> methodsOf(TestSource test, boolean first) {
+        return test.methods().stream()
+                .filter(method -> reason(test, method)
+                        .filter(reason -> (reason == Reason.ALWAYS) == first)
+                        .isPresent())
                 .toList();
     }
 
-    boolean needsOlderReleases() {
+    private List<TestSource> classesOf(boolean first) {
         return project.integrationTests().stream()
-                .flatMap(test -> methodsOf(test).stream())
-                .anyMatch(TestMethod::needsOlderReleases);
+                .filter(test -> !methodsOf(test, first).isEmpty())
+                .toList();
     }
 
-    List<String> mavenOptions() {
+    private List<TestSource> unitTests() {
+        return project.sources().stream()
+                .filter(test -> test.isUnitTest() && !test.isLong())
+                .toList();
+    }
+
+    /** Each method counts for an equal part of the budget of its class, or of its share. */
+    private int budgetOf(TestSource test, boolean first) {
+        long inClass =
+                test.methods().stream().filter(method -> !method.isLong()).count();
+        return (int) Math.ceil(methodsOf(test, first).stream()
+                .mapToDouble(method -> method.isLong()
+                        ? (double) SHARE_SECONDS / testsInShare
+                        : (double) project.budgetOf(test) / inClass)
+                .sum());
+    }
+
+    Plan firstPart() {
+        List<TestSource> chosen = new ArrayList<>(unitTests());
+        chosen.addAll(classesOf(true));
+        return plan(description(), chosen, true, List.of());
+    }
+
+    /** @param elapsedSeconds the time from the start of the run to the end of its first part */
+    Plan secondPart(int elapsedSeconds) {
+        long done = project.budgetOf(unitTests())
+                + classesOf(true).stream()
+                        .mapToLong(test -> budgetOf(test, true))
+                        .sum();
+        long left = done * Math.max(0, PLANNED_SECONDS - elapsedSeconds) / Math.max(1, elapsedSeconds);
+        List<TestSource> wanted = classesOf(false).stream()
+                .sorted(Comparator.comparing((TestSource test) -> !change.edits(test))
+                        .thenComparing(test -> touchedInTime.contains(test))
+                        .thenComparingInt(test -> budgetOf(test, false)))
+                .toList();
+        List<TestSource> fitting = Project.fitting(wanted, test -> budgetOf(test, false), left);
+        return plan(
+                List.of(
+                        "The tests that always run have ended after %d minutes, so budgets of %d s fit into the rest."
+                                .formatted(elapsedSeconds / 60, left),
+                        "Chosen, but left out because this machine is slow, so run them yourself: "
+                                + TestSource.names(wanted.stream().filter(test -> !fitting.contains(test)))),
+                classesOf(false).stream().filter(fitting::contains).toList(),
+                false,
+                List.of(BuildOptions.tests("test", List.of())));
+    }
+
+    private Plan plan(List<String> description, List<TestSource> chosen, boolean first, List<String> moreOptions) {
+        List<TestSource> classes =
+                chosen.stream().filter(TestSource::isIntegrationTest).toList();
         List<String> options = BuildOptions.of(project, change, rotation::checksAgain);
         options.add("-Dspg99.share=" + share);
         options.add(BuildOptions.tests(
-                "it.test",
-                chosen().stream()
-                        .filter(TestSource::isIntegrationTest)
-                        .map(this::pattern)
-                        .toList()));
-        return options;
+                "it.test", classes.stream().map(test -> pattern(test, first)).toList()));
+        options.addAll(moreOptions);
+        boolean olderReleases = classes.stream()
+                .flatMap(test -> methodsOf(test, first).stream())
+                .anyMatch(TestMethod::needsOlderReleases);
+        return new Plan(description, chosen, olderReleases, options);
     }
 
-    /** Maven itself leaves out the long tests of the other shares. */
-    private String pattern(TestSource test) {
-        List<TestMethod> chosen = methodsOf(test);
-        boolean whole = test.methods().stream().allMatch(method -> method.isLong() || chosen.contains(method));
+    private String pattern(TestSource test, boolean first) {
+        List<TestMethod> chosen = methodsOf(test, first);
         return test.file().testPattern()
-                + (whole ? "" : chosen.stream().map(TestMethod::name).collect(Collectors.joining("+", "#", "")));
+                + (chosen.equals(runnable(test))
+                        ? ""
+                        : chosen.stream().map(TestMethod::name).collect(Collectors.joining("+", "#", "")));
     }
 
-    List<String> description() {
+    private List<String> description() {
         List<String> lines = new ArrayList<>();
         lines.add("Number %d selects third %d and share %d. All unit tests run, and these integration tests:"
                 .formatted(rotation.number(), rotation.third(), share));
@@ -130,9 +196,7 @@ final class FullRun {
     private String classesWith(Optional<Reason> reason) {
         List<String> names = new ArrayList<>();
         for (TestSource test : project.integrationTests()) {
-            List<TestMethod> methods = test.methods().stream()
-                    .filter(method -> !method.isLong() || method.shares().contains(share))
-                    .toList();
+            List<TestMethod> methods = runnable(test);
             long count = methods.stream()
                     .filter(method -> reason(test, method).equals(reason))
                     .count();

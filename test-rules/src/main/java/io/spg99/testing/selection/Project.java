@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -129,11 +130,14 @@ record Project(
     }
 
     /** Takes the classes in their order, and passes over each one with which their budgets would exceed the limit. */
-    List<TestSource> fitting(List<TestSource> tests, int seconds) {
+    static List<TestSource> fitting(List<TestSource> tests, ToIntFunction<TestSource> budget, long seconds) {
         List<TestSource> fitting = new ArrayList<>();
+        long left = seconds;
         for (TestSource test : tests) {
-            if (budgetOf(fitting) + budgetOf(test) <= seconds) {
+            int needed = budget.applyAsInt(test);
+            if (needed <= left) {
                 fitting.add(test);
+                left -= needed;
             }
         }
         return List.copyOf(fitting);

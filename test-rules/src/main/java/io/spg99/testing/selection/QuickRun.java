@@ -57,8 +57,8 @@ final class QuickRun {
     }
 
     private List<TestSource> fitting(Predicate<TestSource> kind, int seconds) {
-        return project.fitting(
-                wanted.stream().filter(kind).filter(test -> !test.isLong()).toList(), seconds);
+        return Project.fitting(
+                wanted.stream().filter(kind).filter(test -> !test.isLong()).toList(), project::budgetOf, seconds);
     }
 
     List<TestSource> chosen() {

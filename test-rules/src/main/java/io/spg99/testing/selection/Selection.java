@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * The program that the scripts run in the root of the project: {@code Selection DIRECTORY quick}, or {@code Selection
- * DIRECTORY NUMBER} for a full run. It reads the paths in the file {@code changed} of that directory, and writes these
+ * DIRECTORY NUMBER [ELAPSED]} for a part of a full run. {@code ELAPSED} selects the second part, and is the seconds that
+ * the first one has taken. The program reads the paths in the file {@code changed} of that directory, and writes these
  * files beside it, with one entry on each line:
  *
  * <ul>
@@ -23,40 +24,38 @@ public final class Selection {
 
     public static void main(String[] arguments) throws IOException {
         try {
-            choose(Path.of(arguments[0]), arguments[1]);
+            choose(Path.of(arguments[0]), List.of(arguments).subList(1, arguments.length));
         } catch (IllegalArgumentException wrongRow) {
             System.err.println(wrongRow.getMessage());
             System.exit(1);
         }
     }
 
-    private static void choose(Path directory, String kind) throws IOException {
+    private static void choose(Path directory, List<String> kind) throws IOException {
         Project project = Project.read(Path.of("").toAbsolutePath());
         Change change = new Change(project, Files.readAllLines(directory.resolve("changed")));
-        if (kind.equals("quick")) {
+        if (kind.getFirst().equals("quick")) {
             QuickRun run = new QuickRun(project, change);
-            write(directory, run.description(), run.chosen(), run.needsOlderReleases(), run.mavenOptions(run.chosen()));
+            write(
+                    directory,
+                    new Plan(
+                            run.description(), run.chosen(), run.needsOlderReleases(), run.mavenOptions(run.chosen())));
             if (!run.repeated().isEmpty()) {
                 Files.write(directory.resolve("repeat"), run.mavenOptions(run.repeated()));
             }
         } else {
-            FullRun run = new FullRun(project, change, new Rotation(Integer.parseInt(kind)));
-            write(directory, run.description(), run.chosen(), run.needsOlderReleases(), run.mavenOptions());
+            FullRun run = new FullRun(project, change, new Rotation(Integer.parseInt(kind.getFirst())));
+            write(directory, kind.size() == 1 ? run.firstPart() : run.secondPart(Integer.parseInt(kind.get(1))));
         }
     }
 
-    private static void write(
-            Path directory,
-            List<String> description,
-            List<TestSource> chosen,
-            boolean olderReleases,
-            List<String> maven)
-            throws IOException {
-        Files.write(directory.resolve("description"), description);
+    private static void write(Path directory, Plan plan) throws IOException {
+        Files.write(directory.resolve("description"), plan.description());
         Files.write(
                 directory.resolve("chosen"),
-                chosen.stream().map(TestSource::name).toList());
-        Files.write(directory.resolve("install"), olderReleases ? List.of() : List.of("--no-older-releases"));
-        Files.write(directory.resolve("maven"), maven);
+                plan.chosen().stream().map(TestSource::name).toList());
+        Files.write(
+                directory.resolve("install"), plan.needsOlderReleases() ? List.of() : List.of("--no-older-releases"));
+        Files.write(directory.resolve("maven"), plan.mavenOptions());
     }
 }

@@ -30,6 +30,11 @@ class CiCoverageTest {
     private static final Pattern ROW_WITH_TEST =
             Pattern.compile("(?m)^\\| (F?\\d+) \\| " + Project.NAMED_TEST.pattern());
 
+    /** The seconds that the first part of a run takes, on the machine of the budgets and on one without time for more. */
+    private static final int FAST = 40 * 60;
+
+    private static final int SLOW = FullRun.PLANNED_SECONDS;
+
     private static Project project;
     private static List<TestMethod> tests;
 
@@ -85,35 +90,36 @@ class CiCoverageTest {
         assertEquals(List.of(), wrong);
 
         for (int number = 1; number <= 3; number++) {
-            assertEquals(List.of(), leftOutBy(number, 1, project::isPromised), "number " + number);
+            assertEquals(List.of(), leftOutBy(number, 1, project::isPromised, SLOW), "number " + number);
         }
     }
 
     @Test
     void anyThreeConsecutiveNumbersRunEveryTestThatIsNotLong() {
         for (int first = 0; first <= 3; first++) {
-            assertEquals(List.of(), leftOutBy(first, 3, test -> !test.isLong()), "from number " + first);
-            assertNotEquals(List.of(), leftOutBy(first, 2, test -> !test.isLong()), "from number " + first);
+            assertEquals(List.of(), leftOutBy(first, 3, test -> !test.isLong(), FAST), "from number " + first);
+            assertNotEquals(List.of(), leftOutBy(first, 2, test -> !test.isLong(), FAST), "from number " + first);
         }
     }
 
     @Test
     void asManyConsecutiveNumbersAsThereAreSharesRunEveryTest() {
-        assertEquals(List.of(), leftOutBy(7, project.shares().size(), test -> true));
+        assertEquals(List.of(), leftOutBy(7, project.shares().size(), test -> true, FAST));
     }
 
     /** Returns the integration tests of a kind that none of these runs gives to Maven, if nothing has changed. */
-    private static List<TestMethod> leftOutBy(int first, int count, Predicate<TestMethod> kind) {
+    private static List<TestMethod> leftOutBy(int first, int count, Predicate<TestMethod> kind, int firstPartSeconds) {
         List<TestMethod> left = new ArrayList<>();
         project.integrationTests().forEach(test -> left.addAll(test.methods()));
         left.removeIf(kind.negate());
         for (int number = first; number < first + count; number++) {
-            List<String> options =
-                    new FullRun(project, new Change(project, List.of()), new Rotation(number)).mavenOptions();
-            int share = Integer.parseInt(SelectionTest.value(options, "spg99.share"));
-            for (String selector : SelectionTest.selectors(options, "it.test")) {
-                left.removeIf(test -> test.matches(selector)
-                        && (!test.isLong() || test.shares().contains(share)));
+            FullRun run = new FullRun(project, new Change(project, List.of()), new Rotation(number));
+            for (Plan part : List.of(run.firstPart(), run.secondPart(firstPartSeconds))) {
+                int share = Integer.parseInt(SelectionTest.value(part.mavenOptions(), "spg99.share"));
+                for (String selector : SelectionTest.selectors(part.mavenOptions(), "it.test")) {
+                    left.removeIf(test -> test.matches(selector)
+                            && (!test.isLong() || test.shares().contains(share)));
+                }
             }
         }
         return left;

@@ -90,30 +90,29 @@ class SelectionTest {
         return new QuickRun(PROJECT, new Change(PROJECT, List.of(changed)));
     }
 
+    /** Returns the second part on a machine that has time for all of it. */
     private static List<String> beyondAlways(FullRun run) {
-        return selectors(run.mavenOptions(), "it.test").stream()
-                .filter(selector -> !ALWAYS.contains(selector))
-                .toList();
+        return selectors(run.secondPart(1).mavenOptions(), "it.test");
     }
 
     @Test
     void givenNoChange_thenPromisedAndQuickTestsRunWithAThirdAndAShare() {
-        assertEquals(
-                List.of("CsvIT", "FaultsIT#promised", "MainIT", "SoakIT"),
-                selectors(full(1).mavenOptions(), "it.test"));
-        assertEquals(List.of("FaultsIT", "PoolIT", "StormIT"), beyondAlways(full(2)));
+        assertEquals(ALWAYS, selectors(full(1).firstPart().mavenOptions(), "it.test"));
+        assertEquals(List.of("CsvIT", "SoakIT"), beyondAlways(full(1)));
+        assertEquals(List.of("FaultsIT#other", "PoolIT", "StormIT"), beyondAlways(full(2)));
         assertEquals(List.of("SoakIT", "UpgradeIT"), beyondAlways(full(3)));
-        assertEquals("9", value(full(2).mavenOptions(), "spg99.share"));
-        assertEquals("", value(full(2).mavenOptions(), "test"));
+        assertEquals("9", value(full(2).firstPart().mavenOptions(), "spg99.share"));
+        assertEquals("", value(full(2).firstPart().mavenOptions(), "test"));
         assertEquals(
                 "Left out: FaultsIT(1/2) PoolIT UpgradeIT",
-                full(1).description().getLast());
+                full(1).firstPart().description().getLast());
     }
 
     @Test
     void givenAChangedSubject_thenItsWholeClassesRun_butNoLongTestOfAnotherShare() {
-        assertEquals(List.of("CsvIT", "FaultsIT", "PoolIT", "StormIT"), beyondAlways(full(4, POOL)));
-        assertTrue(full(4, POOL).description().contains("Touched, with long tests that need -Plong: SoakIT"));
+        assertEquals(List.of("CsvIT", "FaultsIT#other", "PoolIT", "StormIT"), beyondAlways(full(4, POOL)));
+        assertTrue(
+                full(4, POOL).firstPart().description().contains("Touched, with long tests that need -Plong: SoakIT"));
         assertEquals(List.of("CsvIT", "PoolIT", "StormIT"), beyondAlways(full(4, "docs/pooling.md")));
     }
 
@@ -121,11 +120,31 @@ class SelectionTest {
     void givenAChangeThatTouchesTooMuch_thenChangedAndCheapClassesRun_andTheOthersAreNamed() {
         FullRun run = full(3, POOL, CSV);
         assertEquals(List.of("CsvIT", "PoolIT", "SoakIT", "UpgradeIT"), beyondAlways(run));
-        assertTrue(run.description().stream().anyMatch(line -> line.endsWith("yourself: FaultsIT")));
+        assertTrue(run.firstPart().description().stream().anyMatch(line -> line.endsWith("yourself: FaultsIT")));
 
         assertEquals(
-                List.of("CsvIT", "FaultsIT", "SoakIT", "UpgradeIT"),
+                List.of("CsvIT", "FaultsIT#other", "SoakIT", "UpgradeIT"),
                 beyondAlways(full(3, POOL, CSV, PLATFORM + "FaultsIT.java")));
+    }
+
+    /** The first part has budgets of 1,163 s, and the second has 30 s for CsvIT and PoolIT, 360 s and 430 s. */
+    @Test
+    void givenASlowMachine_thenTheSecondPartTakesChangedAndCheapClasses_andNamesTheOthers() {
+        int half = FullRun.PLANNED_SECONDS / 2;
+        int threeQuarters = FullRun.PLANNED_SECONDS * 3 / 4;
+        assertEquals("CsvIT FaultsIT PoolIT StormIT", names(full(2, CSV).secondPart(half)));
+
+        Plan slow = full(2, CSV).secondPart(threeQuarters);
+        assertEquals("CsvIT PoolIT", names(slow));
+        assertEquals(List.of("NoTest"), selectors(slow.mavenOptions(), "test"));
+        assertTrue(slow.description().getLast().endsWith("yourself: StormIT FaultsIT"));
+
+        assertEquals("StormIT", names(full(2, CSV, PLATFORM + "StormIT.java").secondPart(threeQuarters)));
+        assertEquals("none", names(full(2, CSV).secondPart(FullRun.PLANNED_SECONDS + 600)));
+    }
+
+    private static String names(Plan plan) {
+        return TestSource.names(plan.chosen().stream());
     }
 
     @Test
@@ -138,10 +157,12 @@ class SelectionTest {
     @Test
     void olderReleasesAreBuiltOnlyForAChosenTest() {
         String event = "api/src/main/java/app/event/Created.java";
-        assertFalse(full(1).needsOlderReleases() || quick(CSV).needsOlderReleases());
-        assertTrue(full(3).needsOlderReleases());
-        assertTrue(full(1, event).needsOlderReleases());
+        assertFalse(full(1).secondPart(1).needsOlderReleases() || quick(CSV).needsOlderReleases());
+        assertTrue(full(3).secondPart(1).needsOlderReleases());
+        assertTrue(full(1, event).secondPart(1).needsOlderReleases());
         assertTrue(quick(event).needsOlderReleases());
+        assertFalse(full(3).firstPart().needsOlderReleases());
+        assertFalse(full(3).secondPart(FullRun.PLANNED_SECONDS).needsOlderReleases());
     }
 
     @Test
@@ -151,13 +172,14 @@ class SelectionTest {
             assertEquals(
                     1,
                     Stream.of(1, 2, 3)
-                            .filter(number -> isChecked(full(number, CSV).mavenOptions(), path))
+                            .filter(number ->
+                                    isChecked(full(number, CSV).firstPart().mavenOptions(), path))
                             .count(),
                     name);
             assertFalse(isChecked(quick(CSV).mavenOptions(List.of()), path));
             assertTrue(isChecked(quick("pom.xml").mavenOptions(List.of()), path));
         }
-        assertTrue(isChecked(full(2, CSV).mavenOptions(), "/" + CSV));
+        assertTrue(isChecked(full(2, CSV).firstPart().mavenOptions(), "/" + CSV));
         assertTrue(isChecked(quick(POOL, CSV).mavenOptions(List.of()), "/" + CSV));
     }
 
@@ -167,8 +189,14 @@ class SelectionTest {
 
     @Test
     void theWalSimulationRunsAllItsSeedsOnlyAfterAChangeOfStorage() {
-        assertEquals("1000", value(full(1, CSV).mavenOptions(), "spg99.wal.seeds"));
-        assertEquals("", value(full(1, "storage-nodes/src/main/java/Log.java").mavenOptions(), "spg99.wal.seeds"));
+        assertEquals("1000", value(full(1, CSV).firstPart().mavenOptions(), "spg99.wal.seeds"));
+        assertEquals(
+                "",
+                value(
+                        full(1, "storage-nodes/src/main/java/Log.java")
+                                .firstPart()
+                                .mavenOptions(),
+                        "spg99.wal.seeds"));
     }
 
     @Test

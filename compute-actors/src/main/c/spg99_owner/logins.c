@@ -180,7 +180,8 @@ explain_login(const Role *role)
 
     if (owner != NULL && errstart(NOTICE, NULL))
     {
-        errmsg_internal("role \"%s\" logs in as user \"%s.%s\"", role->name, role->name, owner);
+        errmsg_internal("role \"%s\" logs in as user \"%s.%s\", or as \"%s\" unless another tenant uses that name",
+                        role->name, role->name, owner, role->name);
         errfinish(__FILE__, __LINE__, __func__);
     }
     if (role->access == UNUSABLE_PASSWORD && errstart(WARNING, NULL))

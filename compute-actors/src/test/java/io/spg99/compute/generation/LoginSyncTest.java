@@ -71,7 +71,9 @@ class LoginSyncTest {
 
     @Test
     void givenAnyWayToChangeARole_whenItIsCommitted_thenTheCatalogHasTheChange() throws Exception {
-        assertEquals(List.of("role \"a\" logs in as user \"a.tnt_test\""), execute("CREATE USER a PASSWORD 'x'"));
+        assertEquals(
+                List.of("role \"a\" logs in as user \"a.tnt_test\", or as \"a\" unless another tenant uses that name"),
+                execute("CREATE USER a PASSWORD 'x'"));
         assertLogins("a");
         assertLoginsAfter("CREATE GROUP b LOGIN PASSWORD 'x'", "a b");
         assertEquals(List.of(LoginScope.named(List.of("b"))), scopes(), "only the change is sent");

@@ -216,7 +216,23 @@ final class ContainerCases {
                         "is shared"),
                 new Call("trust", RUN + "-e POSTGRES_HOST_AUTH_METHOD=trust spg99", "trust is not supported"),
                 new Call("a parameter for access", RUN + "spg99 -c hba_file=/etc/hba", "hba_file cannot be applied"),
+                new Call("a node with a read-only volume", node("-v ./roots:/var/lib/spg99:ro"), "Read-only file"),
+                new Call(
+                        "a node without native libraries",
+                        node("-e SPG99_JAVA_OPTS=-Djava.io.tmpdir=/none"),
+                        "cannot prepare the base image"),
                 new Call("an unknown option", RUN + "spg99 postgres -Z", "no option -Z"),
                 new Call("an unknown command", RUN + "spg99 migrate", "unknown command 'migrate'"));
+    }
+
+    /** Returns a script that starts the only node of a cluster. */
+    private static String node(String options) {
+        return """
+                cat >node.conf <<'END'
+                spg99.node { roles = [control, compute, gateway, safekeeper, pageserver], name = db1, data = /var/lib/spg99 }
+                spg99 { address.advertise = "127.0.0.1", safekeeper.id = sk1, cluster.seeds = ["127.0.0.1:17355"] }
+                END
+                docker run --rm --network none -v ./node.conf:/node.conf %s spg99 node --config /node.conf
+                """.formatted(options);
     }
 }

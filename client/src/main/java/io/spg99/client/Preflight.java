@@ -74,6 +74,8 @@ final class Preflight {
         }
         if (exists) {
             SettingValues.guard(field, before, after).ifPresent(guard -> require(api, key, change, guard.permission()));
+            SettingValues.accessGuard(setting, before, after)
+                    .ifPresent(guard -> require(api, key, change, guard.permission()));
         }
     }
 

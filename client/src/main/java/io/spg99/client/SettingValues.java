@@ -60,6 +60,14 @@ final class SettingValues {
                 .flatMap(setting -> setting.guard(orDefault(setting, before), orDefault(setting, after)));
     }
 
+    /** The same for a change that surely widens access. Only the server can compare two lists of addresses. */
+    static Optional<Rule.Guard> accessGuard(DatabaseSetting setting, String before, String after) {
+        String wanted = orDefault(setting, after);
+        return setting.type() instanceof ValueType.Addresses && !wanted.equals(ValueType.Addresses.ANY)
+                ? Optional.empty()
+                : setting.accessGuard(orDefault(setting, before), wanted);
+    }
+
     /** Returns why a database cannot change from one {@link Json#text} to another, or empty if it can. */
     static Optional<String> obstacle(String field, String before, String after) {
         return DatabaseSetting.named(field)

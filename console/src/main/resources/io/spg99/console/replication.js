@@ -123,13 +123,14 @@ export class ReplicationPage {
 
   /** @param {Database} database */
   logicalView(database) {
+    const mayChange = may('can_scale') && (database.logical_replication || may('can_create_db'));
     const turnOn = () => attempt(() => this.change({ logical_replication: true }));
     const button = database.logical_replication
       ? html`<button class="quiet bad" @click=${() => this.askToTurnOff(database)}>${t('logical_turn_off')}</button>`
       : html`<button class="primary" @click=${turnOn}>${t('logical_turn_on')}</button>`;
     return html`<section class="card">
       <h2>${t('logical_replication')}</h2>
-      <div class="row"><p class="hint">${t('logical_hint')}</p>${may('can_scale') ? button : nothing}</div>
+      <div class="row"><p class="hint">${t('logical_hint')}</p>${mayChange ? button : nothing}</div>
       ${database.logical_replication ? slotsView(database.slots) : nothing}
     </section>`;
   }

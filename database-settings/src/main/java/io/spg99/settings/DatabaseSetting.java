@@ -9,6 +9,7 @@ import static io.spg99.settings.ValueType.Choice.PROFILE;
 
 import io.spg99.settings.Rule.Guard;
 import io.spg99.settings.Rule.OldestFormat;
+import io.spg99.settings.Rule.WidensAccess;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -53,12 +54,17 @@ public enum DatabaseSetting {
             FOR_BRANCH_KEYS,
             new OldestFormat(7)),
     ALLOWED_ADDRESSES(
-            new ValueType.Addresses(), "any", "The client addresses or CIDR ranges, with commas; or any.", INHERITED),
+            new ValueType.Addresses(),
+            "any",
+            "The client addresses or CIDR ranges, with commas; or any.",
+            INHERITED,
+            new WidensAccess("admits more addresses")),
     LOGICAL_REPLICATION(
             new ValueType.Flag(),
             "false",
             "Whether consumers may stream changes. Off drops all slots.",
             new Guard("can_scale", "drops all slots"),
+            new WidensAccess("lets consumers read all changes"),
             new OldestFormat(5)),
     REPLICAS(new ValueType.Count(5), "0", "The most read replicas that may run: 0 to 5.", new OldestFormat(5)),
     MAX_STORAGE_BYTES(
@@ -95,11 +101,13 @@ public enum DatabaseSetting {
             "Whether SQL in the tenant's other databases may drop or rename it.",
             GUARDED_WHEN_ON,
             new Guard("can_delete", "lets SQL drop the database"),
+            new WidensAccess("lets SQL rename the database"),
             new OldestFormat(7)),
     SHARED_ROLES(
             new ValueType.Flag(),
             "false",
             "Whether it has the roles of the tenant's database postgres.",
+            new WidensAccess("admits more roles"),
             new OldestFormat(8)),
     PROTECTED(
             new ValueType.Flag(),
@@ -200,13 +208,23 @@ public enum DatabaseSetting {
     }
 
     public boolean isGuarded() {
-        return rule(Guard.class).isPresent();
+        return rule(Guard.class).isPresent() || rule(WidensAccess.class).isPresent();
     }
 
     /** Returns the guard that applies to this change of an existing database. */
     public Optional<Guard> guard(String before, String after) {
         return rule(Guard.class)
                 .filter(guard -> is(GUARDED_WHEN_ON) ? type.isLower(before, after) : type.isLower(after, before));
+    }
+
+    /**
+     * Returns the guard that applies if this change of an existing database may widen the access to it. Each change of
+     * the addresses may, because only the server can compare ranges.
+     */
+    public Optional<Guard> accessGuard(String before, String after) {
+        return rule(WidensAccess.class)
+                .filter(rule -> type.isLower(before, after))
+                .map(WidensAccess::guard);
     }
 
     /** Returns the guard that applies to creating a database with this value. */

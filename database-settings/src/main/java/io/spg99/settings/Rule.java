@@ -23,6 +23,18 @@ public sealed interface Rule {
      */
     record Guard(String permission, String effect) implements Rule {}
 
+    /**
+     * Raising the value of an existing database, or turning it on, lets clients do more with it. So it needs the
+     * permission that reads credentials, which each creation needs anyway.
+     *
+     * @param effect what that change does, such as "admits more addresses"
+     */
+    record WidensAccess(String effect) implements Rule {
+        public Guard guard() {
+            return new Guard("can_create_db", effect);
+        }
+    }
+
     /** A request may change the value to another one than the default only if all nodes know this format. */
     record OldestFormat(int number) implements Rule {}
 }

@@ -146,6 +146,9 @@ class DatabaseSettingsIT {
         assertDryRun(dev, tenantKey, "full: {max_storage_bytes: 1GB}", 0, "10.0 GB -> 1.0 GB");
         assertDryRun(dev, tenantKey, "full: {max_storage_bytes: default}", 4, "can only lower");
         assertDryRun(dev, tenantKey, "plain: {sql_managed: true}", 4, "can_delete");
+        assertDryRun(dev, tenantKey, "plain: {shared_roles: true}", 4, "can_create_db");
+        assertDryRun(dev, tenantKey, "full: {allowed_addresses: any}", 4, "can_create_db");
+        assertDryRun(dev, tenantKey, "full: {allowed_addresses: [10.1.0.0/16]}", 0, "10.1.0.0/16");
 
         String branchKey = key(dev, "'database':'plain'");
         String branch = "{\"from\":{\"database\":\"plain\"},\"idle_timeout\":\"1h\"}";

@@ -75,6 +75,7 @@ final class SettingSchemas {
             case Rule.Trait.FIXED -> " A request that would change it is refused, also for a new branch.";
             case Rule.Trait.GUARDED_WHEN_ON -> " Creating a database with true counts as a change.";
             case Rule.Guard guard -> " A change that %s needs %s.".formatted(guard.effect(), guard.permission());
+            case Rule.WidensAccess widens -> sentence(widens.guard());
             case Rule.OldestFormat format -> " It is refused while a node is too old for it.";
         };
     }

@@ -83,6 +83,11 @@ final class ChangeDatabase {
             BranchKeyRules.requireSettings(key, request.values().keySet());
             request.build().ifPresent(build -> BranchKeyRules.requireField(key, Change.BUILD));
         });
+        // The next step wakes the database and can name its roles, so this right is checked before it too.
+        DatabaseSetting roles = DatabaseSetting.SHARED_ROLES;
+        String before = roles.valueIn(found.row().shown().more());
+        new SettingRules(services, caller.apiKey())
+                .requireMayWiden(roles, before, request.values().getOrDefault(roles, before));
         return services.sharing().changing(found, request.values(), () -> store(caller, found, request));
     }
 

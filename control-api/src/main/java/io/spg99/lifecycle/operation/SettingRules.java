@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.operation;
 
+import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Feature;
@@ -86,9 +87,22 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
             });
             requireMayRaise(setting, before, value);
             setting.guard(before, value).ifPresent(guard -> require(guard, "this change of " + setting.field()));
+            requireMayWiden(setting, before, value);
         });
         return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
                 .thenApply(done -> sized);
+    }
+
+    void requireMayWiden(DatabaseSetting setting, String before, String after) {
+        boolean narrows = setting.type() instanceof ValueType.Addresses
+                && ranges(before).allowsAllOf(ranges(after));
+        if (!narrows) {
+            setting.accessGuard(before, after).ifPresent(guard -> require(guard, "this change of " + setting.field()));
+        }
+    }
+
+    private static AddressRanges ranges(String value) {
+        return AddressRanges.parse(ValueType.Addresses.ranges(value));
     }
 
     /** Otherwise the request that ends a database's protection would also delete the database. */

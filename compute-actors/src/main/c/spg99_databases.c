@@ -8,6 +8,7 @@
  *    statements.c  passes CREATE DATABASE, and each statement that names a sibling, to the platform
  *    roles.c       asks the platform before a statement creates, renames or drops a role that may be shared
  *    queries.c     adds the siblings to queries of pg_database, and to those that end sessions
+ *    updates.c     runs an UPDATE of a flag in pg_database as ALTER DATABASE
  *    functions.c   lets built-in functions accept a sibling's name or OID
  *    siblings.c    keeps the list of siblings for the length of a statement
  *    agent.c       sends a request and waits for its answer
@@ -18,16 +19,35 @@ PG_MODULE_MAGIC;
 
 static ProcessUtility_hook_type next_utility;
 static planner_hook_type next_planner;
+static post_parse_analyze_hook_type next_analyze;
 
 static void
 databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
                   ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                   QueryCompletion *completion)
 {
+    if (is_replaced_update(planned->utilityStmt))
+    {
+        PlannedStmt *alter = complete_update(planned, parameters, context == PROCESS_UTILITY_TOPLEVEL);
+
+        if (alter != NULL)
+            databases_utility(alter, text, false, context, parameters, environment, destination, completion);
+        if (completion != NULL)
+            *completion = (QueryCompletion){GetCommandTagEnum("UPDATE"), alter != NULL};
+        return;
+    }
     if (run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
         return;
     planned = check_role_statement(planned);
     next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
+}
+
+static void
+databases_analyzed(ParseState *parser, Query *query, JumbleState *jumble)
+{
+    if (next_analyze != NULL)
+        next_analyze(parser, query, jumble);
+    replace_update(query);
 }
 
 /* The planner is the last step that sees a query, so a view's stored definition stays as its author wrote it. */
@@ -52,4 +72,6 @@ _PG_init(void)
     ProcessUtility_hook = databases_utility;
     next_planner = planner_hook ? planner_hook : standard_planner;
     planner_hook = databases_planner;
+    next_analyze = post_parse_analyze_hook;
+    post_parse_analyze_hook = databases_analyzed;
 }

@@ -129,6 +129,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_TRANSACTION_TIMEOUT 67240258        /* 25P04 */
 #define ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION 514 /* 28000 */
 #define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
+#define ERRCODE_NOT_NULL_VIOLATION 33575106         /* 23502 */
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
 #define ERRCODE_DISK_FULL 4293                      /* 53100 */
@@ -238,6 +239,7 @@ extern void get_share_path(const char *program, char *path);
 ENUM_TYPE(NodeTag);
 #define T_Var 6
 #define T_Const 7
+#define T_Param 8
 #define T_FuncExpr 15
 #define T_OpExpr 17
 #define T_BoolExpr 21
@@ -323,6 +325,7 @@ ENUM_TYPE(CmdType);
 #define CMD_SELECT 1
 #define CMD_UPDATE 2
 #define CMD_DELETE 4
+#define CMD_UTILITY 6
 
 typedef struct Node
 {
@@ -389,7 +392,8 @@ typedef struct
 {
     char skipped_1[8];
     Expr *expr;
-    char skipped_2[16];
+    int16_t resno;
+    char skipped_2[14];
     unsigned int ressortgroupref;
     MORE_FIELDS
 } TargetEntry;
@@ -403,6 +407,18 @@ typedef struct
     bool constisnull;
     MORE_FIELDS
 } Const;
+
+ENUM_TYPE(ParamKind);
+#define PARAM_EXTERN 0
+
+typedef struct
+{
+    char skipped[4];
+    ParamKind paramkind;
+    int paramid;
+    Oid paramtype;
+    MORE_FIELDS
+} Param;
 
 typedef struct
 {
@@ -472,7 +488,7 @@ typedef struct
 extern bool bms_is_member(int member, const Bitmapset *set);
 extern int bms_next_member(const Bitmapset *set, int previous);
 
-/*** nodes/parsenodes.h, nodes/plannodes.h ***/
+/*** nodes/parsenodes.h, nodes/plannodes.h, nodes/makefuncs.h ***/
 
 ENUM_TYPE(ObjectType);
 #define OBJECT_AGGREGATE 1
@@ -550,6 +566,8 @@ typedef struct
     Node *arg;
     MORE_FIELDS
 } DefElem;
+
+extern DefElem *makeDefElem(char *name, Node *arg, int location);
 
 typedef struct
 {
@@ -916,9 +934,11 @@ typedef struct
     FromExpr *jointree;
     char skipped_4[24];
     List *targetList;
-    char skipped_5[112];
+    char skipped_5[16];
+    List *returningList;
+    char skipped_6[88];
     Node *setOperations;
-    char skipped_6[16];
+    char skipped_7[16];
     int stmt_location;
     int stmt_len;
     MORE_FIELDS
@@ -1162,17 +1182,36 @@ extern core_yyscan_t scanner_init(const char *text, core_yy_extra_type *state, c
 extern int core_yylex(core_YYSTYPE *value, int *location, core_yyscan_t scanner);
 extern void scanner_finish(core_yyscan_t scanner);
 
-/*** tcop/utility.h ***/
+/*** tcop/utility.h, tcop/cmdtag.h, nodes/params.h ***/
 
 ENUM_TYPE(ProcessUtilityContext);
 #define PROCESS_UTILITY_TOPLEVEL 0
 
 ENUM_TYPE(CommandTag);
 
+typedef struct
+{
+    Datum value;
+    bool isnull;
+    char skipped[7];
+} ParamExternData;
+
+typedef struct ParamListInfoData
+{
+    char skipped[56];
+    int numParams;
+    ParamExternData params[];
+} ParamListInfoData;
+
+typedef struct QueryCompletion
+{
+    CommandTag commandTag;
+    uint64_t nprocessed;
+} QueryCompletion;
+
 typedef struct ParamListInfoData *ParamListInfo;
 typedef struct QueryEnvironment QueryEnvironment;
 typedef struct _DestReceiver DestReceiver;
-typedef struct QueryCompletion QueryCompletion;
 typedef void (*ProcessUtility_hook_type)(PlannedStmt *planned, const char *query, bool read_only_tree,
                                          ProcessUtilityContext context, ParamListInfo parameters,
                                          QueryEnvironment *environment, DestReceiver *destination,
@@ -1180,6 +1219,7 @@ typedef void (*ProcessUtility_hook_type)(PlannedStmt *planned, const char *query
 
 extern ProcessUtility_hook_type ProcessUtility_hook;
 extern CommandTag CreateCommandTag(Node *statement);
+extern CommandTag GetCommandTagEnum(const char *name);
 extern const char *GetCommandTagName(CommandTag tag);
 extern void PreventCommandIfReadOnly(const char *command);
 extern void standard_ProcessUtility(PlannedStmt *planned, const char *query, bool read_only_tree,
@@ -1938,6 +1978,7 @@ extern const uint16_t fmgr_builtin_oid_index[];
 #define ProcedureRelationId 1255
 #define Anum_pg_proc_proconfig 29
 #define TypeRelationId 1247
+#define BOOLOID 16
 #define NAMEOID 19
 #define INT8OID 20
 #define INT2OID 21
@@ -2149,6 +2190,8 @@ typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oi
 extern object_access_hook_type object_access_hook;
 extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
 extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
+extern Oid RangeVarGetCreationNamespace(const RangeVar *relation);
+extern bool isAnyTempNamespace(Oid schema);
 extern Oid LookupCreationNamespace(const char *name);
 extern Oid get_namespace_oid(const char *name, bool missing_ok);
 extern bool sequenceIsOwned(Oid sequence, char dependency, Oid *table, int32_t *column);

@@ -15,6 +15,14 @@
 /* The OID of a sibling is at least this. It also serves as a process ID, which never is that high. */
 #define FIRST_SIBLING_OID (1U << 30)
 
+/* pg_database and pg_stat_activity have the database's OID and its name in these columns. */
+#define OID_COLUMN 1
+#define NAME_COLUMN 2
+
+/* These are columns of pg_database. */
+#define TEMPLATE_COLUMN 6
+#define ALLOW_COLUMN 7
+
 /*** agent.c ***/
 
 /* Texts that each end with a zero byte. */
@@ -72,6 +80,17 @@ void define_roles_parameter(void);
 /*** queries.c ***/
 
 void add_siblings(Query *query);
+
+/* Whether the condition compares two names, texts or OIDs. If so, it returns both sides without their casts. */
+bool is_equality(const Node *condition, const Node **first, const Node **second);
+
+/*** updates.c ***/
+
+void replace_update(Query *query);
+bool is_replaced_update(const Node *statement);
+
+/* Returns the ALTER DATABASE that such a statement stands for, or NULL if it matches no row. */
+PlannedStmt *complete_update(const PlannedStmt *planned, ParamListInfo parameters, bool top_level);
 
 /*** functions.c ***/
 

@@ -31,13 +31,6 @@
 /* This is a column of pg_roles. */
 #define LOGIN_COLUMN 6
 
-/* Both relations have the database's OID and its name in these columns. */
-#define OID_COLUMN 1
-#define NAME_COLUMN 2
-
-/* This is a column of pg_database. */
-#define TEMPLATE_COLUMN 6
-
 /* These are columns of pg_stat_activity. */
 #define PID_COLUMN 3
 #define BACKEND_TYPE_COLUMN 22
@@ -72,6 +65,19 @@ without_casts(const Node *node)
         (AS(FuncExpr, node)->funcid == F_TEXT_NAME || AS(FuncExpr, node)->funcid == F_NAME_TEXT))
         return without_casts(element_of(AS(FuncExpr, node)->args, 0));
     return node;
+}
+
+bool
+is_equality(const Node *condition, const Node **first, const Node **second)
+{
+    Oid function = condition->type == T_OpExpr ? AS(OpExpr, condition)->opfuncid : 0;
+
+    if (function != F_NAMEEQ && function != F_NAMEEQTEXT && function != F_TEXTEQNAME && function != F_TEXTEQ &&
+        function != F_OIDEQ)
+        return false;
+    *first = without_casts(element_of(AS(OpExpr, condition)->args, 0));
+    *second = without_casts(element_of(AS(OpExpr, condition)->args, 1));
+    return true;
 }
 
 static bool
@@ -205,27 +211,17 @@ names_sibling(const Node *left, const Node *right, Use use)
 static bool
 condition_has(Equality wanted, const Node *condition, Use use)
 {
+    const Node *first;
+    const Node *second;
+
     if (condition != NULL && condition->type == T_BoolExpr && AS(BoolExpr, condition)->boolop == AND_EXPR)
     {
         for (int i = 0; i < length_of(AS(BoolExpr, condition)->args); i++)
             if (condition_has(wanted, element_of(AS(BoolExpr, condition)->args, i), use))
                 return true;
     }
-    else if (condition != NULL && condition->type == T_OpExpr)
-    {
-        const OpExpr *comparison = AS(OpExpr, condition);
-        Oid function = comparison->opfuncid;
-
-        if (function == F_NAMEEQ || function == F_NAMEEQTEXT || function == F_TEXTEQNAME || function == F_TEXTEQ ||
-            function == F_OIDEQ)
-        {
-            const Node *first = without_casts(element_of(comparison->args, 0));
-            const Node *second = without_casts(element_of(comparison->args, 1));
-
-            return wanted(first, second, use) || wanted(second, first, use);
-        }
-    }
-    return false;
+    return condition != NULL && is_equality(condition, &first, &second) &&
+           (wanted(first, second, use) || wanted(second, first, use));
 }
 
 /* The condition of an outer join removes only rows of its optional side. */

@@ -51,12 +51,15 @@ log_altered(Utility *utility)
     for (int i = 0; i < length_of(AS(AlterTableStmt, utility->planned->utilityStmt)->cmds); i++)
     {
         const AlterTableStmt *statement = AS(AlterTableStmt, utility->planned->utilityStmt);
+        Oid relation;
 
         if (AS(AlterTableCmd, element_of(statement->cmds, i))->subtype != AT_SetUnLogged)
             continue;
         statement = AS(AlterTableStmt, writable_statement(utility));
         AS(AlterTableCmd, element_of(statement->cmds, i))->subtype = AT_SetLogged;
-        notify(statement->relation);
+        relation = RangeVarGetRelidExtended(statement->relation, NoLock, RVR_MISSING_OK, NULL, NULL);
+        if (relation != 0 && get_rel_persistence(relation) != RELPERSISTENCE_TEMP)
+            notify(statement->relation);
     }
 }
 
@@ -68,7 +71,9 @@ log_unlogged(Utility *utility)
     if (!durable)
         return;
     created = created_relation(utility->planned->utilityStmt);
-    if (created != NULL && created->relpersistence == RELPERSISTENCE_UNLOGGED)
+    /* PostgreSQL refuses an unlogged relation in a temporary schema, but would make a logged one temporary. */
+    if (created != NULL && created->relpersistence == RELPERSISTENCE_UNLOGGED &&
+        !isAnyTempNamespace(RangeVarGetCreationNamespace(created)))
     {
         created_relation(writable_statement(utility))->relpersistence = RELPERSISTENCE_PERMANENT;
         notify(created);

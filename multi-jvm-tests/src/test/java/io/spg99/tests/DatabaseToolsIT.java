@@ -69,12 +69,12 @@ class DatabaseToolsIT {
             assertEquals(7, FirstColumn.number(client, "TABLE item"));
             for (String list : List.of("PGDATABASE= psql -XAtl", "psql -XAtc '\\l+'")) {
                 assertEquals(
-                        List.of("app", "copy", "postgres"),
+                        List.of("app", "copy", "postgres", "template0", "template1"),
                         run(list).lines().map(row -> row.split("\\|", -1)[0]).toList());
             }
             run("dropdb -f copy");
         }
-        assertEquals("app,postgres", tenant.query("app", NAMES));
+        assertEquals("app,postgres,template0,template1", tenant.query("app", NAMES));
     }
 
     @Test
@@ -101,7 +101,7 @@ class DatabaseToolsIT {
             assertTrue(dump.contains(line), line + dump);
         }
         String vacuumed = run("vacuumdb --all --analyze-only 2>/dev/null");
-        for (String database : List.of("app", "postgres", "second")) {
+        for (String database : List.of("app", "postgres", "second", "template1")) {
             assertTrue(vacuumed.contains("\"" + database + "\""), vacuumed);
         }
 
@@ -132,7 +132,7 @@ class DatabaseToolsIT {
 
         assertTrue(output.contains("Cloning test database") && output.contains("Ran 3 tests"), output);
         assertFalse(output.contains("Warning"), output);
-        assertEquals("app,postgres", tenant.query("app", NAMES));
+        assertEquals("app,postgres,template0,template1", tenant.query("app", NAMES));
     }
 
     @Test
@@ -145,6 +145,6 @@ class DatabaseToolsIT {
 
         assertTrue(output.contains("Database 'shop_test' already exists"), output);
         assertTrue(output.contains("loaded tables: item"), output);
-        assertEquals("app,postgres", tenant.query("app", NAMES));
+        assertEquals("app,postgres,template0,template1", tenant.query("app", NAMES));
     }
 }

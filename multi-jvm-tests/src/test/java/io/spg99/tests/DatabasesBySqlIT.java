@@ -35,6 +35,9 @@ class DatabasesBySqlIT {
 
     private static final String NAMES = "SELECT datname FROM pg_database ORDER BY 1";
 
+    /** They follow all other names of these tests. */
+    private static final String STANDARD = ",postgres,template0,template1";
+
     private final DevProcess dev;
     private final OwnTenant tenant;
 
@@ -121,7 +124,7 @@ class DatabasesBySqlIT {
             assertEquals("0|f|-1", FirstColumn.text(reader, """
                     SELECT concat_ws('|', (SELECT count(*) FROM pg_db_role_setting WHERE setdatabase = d.oid),
                                      shobj_description(oid, 'pg_database'), has_database_privilege(oid, 'CREATE'), datconnlimit)
-                    FROM pg_database d"""));
+                    FROM pg_database d WHERE datname = 'copy'"""));
         }
         tenant.execute("copy", "DROP TABLE item", "DROP ROLE reader");
         assertEquals("app", tenant.get("copy").body().path("parent").asText());
@@ -131,7 +134,7 @@ class DatabasesBySqlIT {
         assertEquals(
                 409, dev.api().post(tenant.path("copy/credentials/rotate"), "").status());
         dev.api().stop(tenant.name(), "copy");
-        assertEquals("app,copy", tenant.query("copy", NAMES));
+        assertEquals("app,copy" + STANDARD, tenant.query("copy", NAMES));
         tenant.refused("3D000", "app", "CREATE DATABASE other TEMPLATE missing");
     }
 
@@ -194,7 +197,7 @@ class DatabasesBySqlIT {
 
             execute(admin, "DROP DATABASE forced WITH (FORCE)");
             assertThrows(SQLException.class, () -> execute(forced, "SELECT 1"));
-            assertEquals("app", tenant.query("app", NAMES));
+            assertEquals("app" + STANDARD, tenant.query("app", NAMES));
         }
     }
 
@@ -228,7 +231,7 @@ class DatabasesBySqlIT {
                 .contains("--protected off"));
         tenant.put("store", "{\"protected\": false}");
         tenant.execute("app", "DROP DATABASE store");
-        assertEquals("app", tenant.query("app", NAMES));
+        assertEquals("app" + STANDARD, tenant.query("app", NAMES));
     }
 
     @Test
@@ -268,8 +271,8 @@ class DatabasesBySqlIT {
         tenant.execute("app", "ALTER DATABASE other WITH allow_connections false");
         assertTrue(tenant.refused("55000", "other", "SELECT 1").contains("not currently accepting connections"));
         assertEquals(
-                "other",
-                tenant.query("app", "SELECT datname FROM pg_database WHERE datistemplate AND NOT datallowconn"));
+                "other,template0",
+                tenant.query("app", "SELECT datname FROM pg_database WHERE datistemplate AND NOT datallowconn ORDER BY 1"));
         tenant.refused("42809", "app", "DROP DATABASE other");
         tenant.execute("app", "ALTER DATABASE other WITH is_template false", "DROP DATABASE other");
     }
@@ -290,11 +293,98 @@ class DatabasesBySqlIT {
     }
 
     @Test
+    void givenNoLoginToAStandardDatabase_thenItIsListedAndAStatementFindsIt() throws SQLException {
+        dev.api().call("PATCH", "/v2/tenants/" + tenant.name(), "{\"locale\": \"de\"}");
+        String rows = "SELECT concat_ws(' ', datname, datistemplate, datallowconn, datlocale) FROM pg_database"
+                + " WHERE datname <> 'app' ORDER BY 1";
+        String expected = "postgres f t de,template0 t f de,template1 t t de";
+        assertEquals(expected, tenant.query("app", rows));
+        assertEquals(
+                "",
+                tenant.query("app", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'template1'"));
+        for (String sql : List.of(
+                "DROP DATABASE IF EXISTS postgres",
+                "ALTER DATABASE template1 RENAME TO other",
+                "ALTER DATABASE template0 ALLOW_CONNECTIONS true")) {
+            tenant.refused("42501", "app", sql);
+        }
+        assertEquals(404, tenant.get("template1").status());
+
+        tenant.execute("app", "ALTER DATABASE template1 SET work_mem = '7MB'");
+        assertEquals("7MB", tenant.query("template1", "SHOW work_mem"));
+        assertEquals(expected, tenant.query("app", rows));
+    }
+
+    /** These are the statements of snapshot() and restoreSnapshot() in Testcontainers for Node. */
+    @Test
+    void givenTestcontainers_whenItTakesAndRestoresSnapshots_thenEachIsABranch() throws SQLException {
+        tenant.put("app", "{\"sql_managed\": true, \"shared_roles\": true}");
+        String copy = "CREATE DATABASE \"%s\" WITH TEMPLATE \"%s\" OWNER \"" + tenant.user() + "\"";
+        tenant.execute("app", "CREATE TABLE item (n int)");
+        for (String kept : List.of("1", "1,1")) {
+            tenant.execute("app", "INSERT INTO item VALUES (1)");
+            tenant.execute(
+                    "postgres",
+                    "UPDATE pg_database SET datistemplate = FALSE WHERE datname = 'migrated_template'",
+                    "DROP DATABASE IF EXISTS \"migrated_template\"",
+                    copy.formatted("migrated_template", "app"),
+                    "ALTER DATABASE \"migrated_template\" WITH is_template = TRUE");
+            assertEquals("app", tenant.get("migrated_template").body().path("parent").asText());
+
+            try (Connection client = tenant.connect("app")) {
+                execute(client, "INSERT INTO item VALUES (2)");
+                tenant.execute(
+                        "postgres", "DROP DATABASE \"app\" WITH (FORCE)", copy.formatted("app", "migrated_template"));
+            }
+            assertEquals(kept, tenant.query("app", "TABLE item"));
+            assertEquals("migrated_template", tenant.get("app").body().path("parent").asText());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"simple", "extended&prepareThreshold=-1"})
+    void givenAnUpdateOfPgDatabase_whenItSetsFlagsByName_thenItActsAsAlterDatabase(String mode) throws SQLException {
+        tenant.put("other", "{\"sql_managed\": true}");
+        String mark = "UPDATE pg_database SET datistemplate = true WHERE datname = 'other'";
+        try (Connection admin = connect("app", "&preferQueryMode=" + mode, tenant.user(), tenant.password());
+                PreparedStatement update =
+                        admin.prepareStatement("UPDATE pg_catalog.pg_database SET datistemplate = ? WHERE datname = ?")) {
+            update.setBoolean(1, true);
+            for (String name : List.of("app", "other", "missing")) {
+                update.setString(2, name);
+                assertEquals(name.equals("missing") ? 0 : 1, update.executeUpdate(), name);
+            }
+            execute(admin, "UPDATE pg_database d SET datallowconn = 'f' WHERE 'other' = d.datname");
+            assertEquals(
+                    List.of("app t", "other f"),
+                    FirstColumn.strings(
+                            admin,
+                            "SELECT concat_ws(' ', datname, datallowconn) FROM pg_database"
+                                    + " WHERE datistemplate AND datname < 'p' ORDER BY 1"));
+
+            execute(admin, "EXPLAIN " + mark);
+            assertFails("23502", admin, mark.replace("true", "NULL"));
+            assertFails("25001", admin, "DO $$ BEGIN " + mark + "; END $$");
+            for (String otherForm : List.of(
+                    mark + " AND false",
+                    mark + " RETURNING 1",
+                    mark.replace("true", "true, datconnlimit = 0"),
+                    mark.replace("true", "NOT datistemplate"),
+                    "UPDATE pg_database SET datistemplate = true")) {
+                assertFails("42501", admin, otherForm);
+            }
+            execute(admin, "CREATE ROLE maker CREATEDB; PREPARE mark AS " + mark + "; SET ROLE maker");
+            assertFails("42501", admin, mark);
+            assertFails("42501", admin, "EXECUTE mark");
+        }
+    }
+
+    @Test
     void givenSiblings_whenTheCatalogIsRead_thenToolsQueriesFindThemAndNothingElse() throws SQLException {
         tenant.put("asleep", "{\"locale\": \"de_DE.UTF-8\"}");
         try (OwnTenant stranger = OwnTenant.create(dev)) {
             stranger.put("secret", "{\"sql_managed\": true}");
-            assertEquals("app,asleep,postgres", tenant.query("postgres", NAMES));
+            assertEquals("app,asleep" + STANDARD, tenant.query("postgres", NAMES));
             tenant.refused("3D000", "app", "DROP DATABASE secret");
             tenant.refused("3D000", "app", "CREATE DATABASE copy TEMPLATE secret");
             tenant.refused("3D000", "app", "SELECT pg_database_size('secret')");
@@ -309,14 +399,14 @@ class DatabasesBySqlIT {
                 "SELECT * FROM names",
                 "WITH d AS (SELECT * FROM pg_database) SELECT datname FROM d",
                 "SELECT to_json(d) ->> 'datname' FROM pg_database d",
-                "SELECT n FROM unnest('{app,asleep,postgres,x}'::name[]) n WHERE n IN (SELECT datname FROM pg_database)",
+                "SELECT n FROM unnest('{app,asleep,postgres,template0,template1,x}'::name[]) n WHERE n IN (SELECT datname FROM pg_database)",
                 "SELECT datname FROM pg_database d LEFT JOIN pg_shdescription c ON d.oid = c.objoid",
                 "SELECT datname FROM pg_database JOIN pg_roles r ON r.oid = datdba WHERE rolname = current_user",
                 "SELECT datname FROM pg_database WHERE has_database_privilege(datname, 'CONNECT')"
                         + " AND has_database_privilege(current_user, oid, 'CREATE')"
                         + " AND pg_database_size(oid) >= 0 AND pg_database_size(datname) >= 0"
                         + " AND age(datfrozenxid) >= 0")) {
-            assertEquals("app,asleep,postgres", tenant.query("app", query + " ORDER BY 1"), query);
+            assertEquals("app,asleep" + STANDARD, tenant.query("app", query + " ORDER BY 1"), query);
         }
         assertEquals(
                 "i de-DE",
@@ -366,6 +456,7 @@ class DatabasesBySqlIT {
                     "DROP DATABASE managed",
                     "DROP DATABASE IF EXISTS missing",
                     "ALTER DATABASE managed RENAME TO new",
+                    "ALTER DATABASE template1 SET work_mem = '1MB'",
                     "ALTER DATABASE managed SET work_mem = '1MB'")) {
                 Stream.of(branch, role, asRole).forEach(connection -> assertFails("42501", connection, sql));
                 assertFails("25006", readOnly, sql);
@@ -386,7 +477,7 @@ class DatabasesBySqlIT {
         tenant.refused("25001", "app", "BEGIN; CREATE DATABASE new");
         tenant.refused("25001", "app", "DO $$ BEGIN DROP DATABASE managed; END $$");
         tenant.refused("55006", "managed", "DROP DATABASE managed");
-        assertEquals("app,branch,managed", tenant.query("app", NAMES));
+        assertEquals("app,branch,managed" + STANDARD, tenant.query("app", NAMES));
     }
 
     @Test
@@ -461,7 +552,7 @@ class DatabasesBySqlIT {
                     .atMost(Limits.HANG)
                     .until(() -> FirstColumn.text(reader, "SELECT pg_is_in_recovery()")
                             .equals("t"));
-            assertEquals(List.of("app", "other"), FirstColumn.strings(reader, NAMES));
+            assertEquals("app,other" + STANDARD, String.join(",", FirstColumn.strings(reader, NAMES)));
             assertFails("25006", reader, "DROP DATABASE other");
         }
     }

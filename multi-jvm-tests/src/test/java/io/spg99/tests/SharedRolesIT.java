@@ -234,7 +234,7 @@ class SharedRolesIT {
                         "web",
                         "pw",
                         "second",
-                        "SELECT string_agg(datname, ',' ORDER BY datname) FROM pg_database WHERE datname <> 'postgres'"));
+                        "SELECT string_agg(datname, ',' ORDER BY datname) FROM pg_database WHERE datname <> 'postgres' AND datallowconn"));
         assertEquals(
                 List.of(NOT_PERMITTED, NOT_PERMITTED, NO_DATABASE),
                 Stream.of("third", "postgres", "fourth")

@@ -68,7 +68,7 @@ final class RequestCodec {
                 own.put("datistemplate", sibling.template());
                 continue;
             }
-            int oid = oidOf(sibling.id().hashCode());
+            int oid = oidOf((exists(sibling) ? sibling.id() : sibling.name()).hashCode());
             while (!taken.add(oid)) {
                 oid = oidOf(oid + 1);
             }
@@ -95,6 +95,10 @@ final class RequestCodec {
                 .getBytes(UTF_8);
     }
 
+    private static boolean exists(Sibling sibling) {
+        return !sibling.id().equals(Sibling.NO_ID);
+    }
+
     private static int oidOf(int hash) {
         return FIRST_OID + Math.floorMod(hash, FIRST_OID);
     }
@@ -112,6 +116,8 @@ final class RequestCodec {
                 .put("datconnlimit", -1)
                 .putNull("datcollversion")
                 .putNull("datacl");
-        row.put("datid", oid).put("pid", oid).put("backend_type", "client backend");
+        if (exists(sibling)) {
+            row.put("datid", oid).put("pid", oid).put("backend_type", "client backend");
+        }
     }
 }

@@ -39,6 +39,10 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, 
             boolean managed,
             long bytes,
             Optional<String> owner) {
+
+        /** The ID of a standard database that is listed before it exists. */
+        public static final String NO_ID = "";
+
         /** The tenant's user owns it. */
         public Sibling(
                 String id,

@@ -4,6 +4,7 @@ import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.image.ImageKeys;
@@ -55,6 +56,16 @@ class UnloggedTablesTest {
                     assertTrue(String.valueOf(statement.getWarnings()).contains("logged instead of unlogged"), form);
                     assertNull(statement.getWarnings().getNextWarning(), form);
                 }
+            }
+            for (String temporary : List.of(
+                    "CREATE UNLOGGED TABLE pg_temp.scratch ()",
+                    "CREATE UNLOGGED SEQUENCE pg_temp.scratch",
+                    "SET LOCAL search_path = pg_temp; SELECT 1 AS n INTO UNLOGGED scratch",
+                    "CREATE TEMP TABLE scratch (); ALTER TABLE scratch SET UNLOGGED")) {
+                assertEquals(
+                        "42P16",
+                        assertThrows(SQLException.class, () -> run(owner, temporary)).getSQLState(),
+                        temporary);
             }
             assertEquals("", ask(owner, UNLOGGED));
             assertEquals("0", ask(owner, "SELECT count(*) FROM pg_db_role_setting"), "no catalog has the default");

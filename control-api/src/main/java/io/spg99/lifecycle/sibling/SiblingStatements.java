@@ -78,17 +78,50 @@ public final class SiblingStatements {
                             .allowsAllOf(AddressRanges.parse(
                                     request.option("client").stream().toList())))
                     .orElseThrow(() -> Refusal.unknown(name));
-            Audit audit = audit(new TenantApi.Audited(Action.CREATE, "first login", widest.tenant(), name, Map.of()));
-            return Statement.done(context.api()
-                    .operations()
-                    .create(
-                            new Caller.FirstLogin(widest, audit),
-                            new NewDatabase(
-                                    new Target(widest.tenant().name(), name),
-                                    Map.of(),
-                                    Optional.empty(),
-                                    NewDatabase.Template.PLAIN,
-                                    false)));
+            return createStandard(widest, name, "first login");
+        });
+    }
+
+    private CompletionStage<SiblingAnswer> createStandard(SiblingRows.Widest widest, String name, String cause) {
+        Audit audit = audit(new TenantApi.Audited(Action.CREATE, cause, widest.tenant(), name, Map.of()));
+        return Statement.done(context.api()
+                .operations()
+                .create(
+                        new Caller.FirstLogin(widest, audit),
+                        new NewDatabase(
+                                new Target(widest.tenant().name(), name),
+                                Map.of(),
+                                Optional.empty(),
+                                NewDatabase.Template.PLAIN,
+                                false)));
+    }
+
+    /**
+     * {@code pg_database} lists a standard database before it exists. So a statement that changes it first creates it,
+     * as a login does, and one that would drop it must not report that it does not exist.
+     */
+    private CompletionStage<?> provideStandard(SiblingRequest request, Caller.Session caller) {
+        String name = request.database();
+        if (request.kind() == Kind.CREATE
+                || !StandardDatabases.NAMES.contains(name)
+                || SessionRules.whyAlone(caller.database()).isPresent()) {
+            return CompletableFuture.completedStage(true);
+        }
+        return context.rows().named(caller.tenant().id(), name).thenCompose(found -> {
+            if (found.isPresent()) {
+                return CompletableFuture.completedStage(SiblingAnswer.DONE);
+            }
+            boolean changes = request.kind() == Kind.ALTER || request.kind() == Kind.RUN;
+            if (!changes || !caller.isTenant() || !SiblingRows.MAINTENANCE.contains(name)) {
+                return refuse(caller, Refusal.denied(
+                                request.kind() == Kind.DROP ? "drop" : "alter",
+                                "The platform provides the database \"" + name + "\".",
+                                "Leave the statement out."));
+            }
+            return context.rows()
+                    .widest(caller.tenant().pgUser())
+                    .thenCompose(widest ->
+                            createStandard(widest.orElseThrow(() -> Refusal.unknown(name)), name, "first statement"));
         });
     }
 
@@ -124,19 +157,26 @@ public final class SiblingStatements {
                 repeated,
                 audit,
                 shared::set);
+        if (!context.enabled() && !setsOwnTemplateFlag(request, database)) {
+            String verb = action == Action.CREATE ? "create" : action == Action.DELETE ? "drop" : "alter";
+            return refuse(caller, Refusal.denied(verb, TURNED_OFF, USE_THE_API));
+        }
+        return provideStandard(request, caller)
+                .thenCompose(provided -> run(request, caller))
+                .thenApply(answer ->
+                        shared.get().isEmpty() ? answer : RoleRequests.notice(shared.get(), request.database()));
+    }
+
+    /** An operation records its own refusals in the audit log. This is for those that come before it. */
+    private static CompletionStage<SiblingAnswer> refuse(Caller caller, Refusal refusal) {
+        return caller.audit().record(() -> CompletableFuture.failedStage(refusal));
+    }
+
+    private CompletionStage<SiblingAnswer> run(SiblingRequest request, Caller.Session caller) {
         try {
-            if (!context.enabled() && !setsOwnTemplateFlag(request, database)) {
-                throw Refusal.denied(
-                        action == Action.CREATE ? "create" : action == Action.DELETE ? "drop" : "alter",
-                        TURNED_OFF,
-                        USE_THE_API);
-            }
-            return new Statement(request, caller, context.api().operations())
-                    .run()
-                    .thenApply(answer ->
-                            shared.get().isEmpty() ? answer : RoleRequests.notice(shared.get(), request.database()));
-        } catch (Refusal beforeAnyOperation) {
-            return audit.record(() -> CompletableFuture.failedStage(beforeAnyOperation));
+            return new Statement(request, caller, context.api().operations()).run();
+        } catch (Refusal ofAnOption) {
+            return refuse(caller, ofAnOption);
         }
     }
 
@@ -180,6 +220,19 @@ public final class SiblingStatements {
             return CompletableFuture.completedStage(
                     SiblingAnswer.notice("the tenant's other databases are not listed", alone.get()));
         }
+        String tenantId = database.tenant().id();
+        return stored(request, database)
+                .thenCombine(
+                        context.catalog().tenants().locales(List.of(tenantId)),
+                        (page, locales) -> SiblingAnswer.of(StandardDatabases.addTo(
+                                page,
+                                request.database(),
+                                database.spec().name(),
+                                Optional.ofNullable(locales.get(tenantId)),
+                                !request.has(SiblingRequest.AS_ROLE))));
+    }
+
+    private CompletionStage<List<Sibling>> stored(SiblingRequest request, Entry database) {
         Optional<String> name = request.option(SiblingRequest.AS_ROLE);
         if (name.isEmpty()) {
             return context.rows()
@@ -190,24 +243,24 @@ public final class SiblingStatements {
                 .roles()
                 .named(database.spec().databaseId(), name.get())
                 .thenCompose(role -> role.isEmpty()
-                        ? CompletableFuture.completedStage(SiblingAnswer.DONE)
+                        ? CompletableFuture.completedStage(List.<Sibling>of())
                         : context.rows()
                                 .page(database.spec(), role.get().id(), request.database(), PAGE)
                                 .thenCompose(page -> describe(page, owner -> SessionRules.owns(role, owner))));
     }
 
     /** @param owns says whether the session has the rights of a database's owner */
-    private CompletionStage<SiblingAnswer> describe(List<Entry> page, Predicate<Optional<SharedRole>> owns) {
+    private CompletionStage<List<Sibling>> describe(List<Entry> page, Predicate<Optional<SharedRole>> owns) {
         return context.catalog()
                 .roles()
                 .owners(page.stream().map(entry -> entry.spec().databaseId()).toList())
-                .thenApply(owners -> SiblingAnswer.of(page.stream()
+                .thenApply(owners -> page.stream()
                         .map(entry -> {
                             Optional<SharedRole> owner =
                                     Optional.ofNullable(owners.get(entry.spec().databaseId()));
                             return sibling(entry, owner, owns.test(owner));
                         })
-                        .toList()));
+                        .toList());
     }
 
     private static Sibling sibling(Entry entry, Optional<SharedRole> owner, boolean owned) {

@@ -134,4 +134,12 @@ async function weakKey() {
   await refused('try_migration', { database, sql: 'DROP TABLE item' }, /can_create_db/);
 }
 
-({ readOnly, migration, branchesOnly, weakKey })[scenario]().finally(() => client.close());
+async function shadows() {
+  await connect();
+  assert.ok((await call('describe_schema', { database })).objects.some(({ name }) => name === 'pet'));
+  assert.equal((await call('describe_schema', { database, table: 'pet' })).table.columns[1], 'mood mood');
+  assert.match((await call('describe_schema', { database, table: 'calm_pet' })).table.view_definition, /FROM pet/);
+  await refused('run_sql', { database, sql: 'SELECT 1 = 1' }, /the planted int4eq/);
+}
+
+({ readOnly, migration, branchesOnly, weakKey, shadows })[scenario]().finally(() => client.close());

@@ -13,8 +13,8 @@ const KEPT_LENGTH = 1000;
 const TYPED_PARAMETER = /\b(interval|date|timestamptz|(?:timestamp|time)(?: with(?:out)? time zone)?)(?<!\bat time)\s+(\$\d+)/gi;
 
 /** Sent directly, the statement would need a value for each $1. A cursor also refuses a text with a second statement. */
-const EXPLAIN = `DO $$ DECLARE plans refcursor; plan text; BEGIN
-  OPEN plans FOR EXECUTE current_setting('console.explain'); FETCH plans INTO plan; PERFORM set_config('console.explain', plan, true);
+const EXPLAIN = `DO $$ DECLARE plans pg_catalog.refcursor; plan pg_catalog.text; BEGIN
+  OPEN plans FOR EXECUTE pg_catalog.current_setting('console.explain'); FETCH plans INTO plan; PERFORM pg_catalog.set_config('console.explain', plan, true);
 END $$`;
 
 /** @param {string} text as the statistics have it, with $1, $2 and so on for its constants */
@@ -41,9 +41,9 @@ export async function showPlan(path, text) {
   }
   try {
     const statements = [
-      { query: `SELECT set_config('console.explain', $1, true)`, params: [`EXPLAIN (GENERIC_PLAN, FORMAT JSON) ${explainable(text)}`] },
+      { query: `SELECT pg_catalog.set_config('console.explain', $1, true)`, params: [`EXPLAIN (GENERIC_PLAN, FORMAT JSON) ${explainable(text)}`] },
       { query: EXPLAIN },
-      { query: `SELECT current_setting('console.explain')` },
+      { query: `SELECT pg_catalog.current_setting('console.explain')` },
     ];
     const [[plan]] = await transact(path, statements, { readOnly: true });
     outcome = planView(JSON.parse(plan ?? '[]'));

@@ -5,7 +5,7 @@ import { get, pathOf } from './api.js';
 import { access, libpq } from './connect.js';
 import { count } from './format.js';
 import { newPassword, PASSWORD, verifierOf } from './scram.js';
-import { checkName, readCatalog, transact, wakeView } from './session.js';
+import { administer, checkName, readCatalog, wakeView } from './session.js';
 import { quoted } from './statements.js';
 import { ask, copyButton, failedView, listView, Refusal, update } from './ui.js';
 import { t } from './words.js';
@@ -90,7 +90,7 @@ export class RolesPage {
         const [name, password, rights] = ['name', 'password', 'rights'].map((field) => String(form.get(field)));
         checkName(name);
         const grants = RIGHTS[rights].map((role) => ({ query: `GRANT ${role} TO ${quoted(name)}` }));
-        await transact(this.path, [{ query: `CREATE ROLE ${quoted(name)} LOGIN` }, ...grants, ...(await setPassword(name, password))]);
+        await administer(this.path, [{ query: `CREATE ROLE ${quoted(name)} LOGIN` }, ...grants, ...(await setPassword(name, password))]);
         this.open();
         this.showDsn(name, password);
       },
@@ -106,7 +106,7 @@ export class RolesPage {
       view: () => html`<p>${t('rotate_hint')}</p>${passwordView(offered)}`,
       work: async (form) => {
         const password = String(form.get('password'));
-        await transact(this.path, await setPassword(name, password));
+        await administer(this.path, await setPassword(name, password));
         this.showDsn(name, password);
       },
     });

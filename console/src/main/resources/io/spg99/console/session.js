@@ -12,21 +12,42 @@ import './words-data.js';
 /** PostgreSQL would cut a longer name, and only say so in a notice. */
 const MAX_NAME_BYTES = 63;
 
+/** A role that owns the database chooses its search path, and could otherwise have its own functions run. */
+const BUILT_IN_PATH = { query: ownStatement('SET LOCAL search_path = pg_catalog, pg_temp') };
+
+/** pg_catalog stays first, because pg_get_viewdef runs a query of its own. */
+const USUAL_PATH = {
+  query: ownStatement(`SELECT set_config(name, concat_ws(', ', 'pg_catalog', nullif(reset_val, '')), true) FROM pg_settings WHERE name = 'search_path'`),
+};
+
 /**
- * Reads PostgreSQL's catalogs.
+ * Reads PostgreSQL's catalogs. A cursor resolves the names of each query among the built-in objects. It is read with the
+ * database's search path, by which PostgreSQL shortens the names in the result.
  *
  * @param {string} path of the database
  * @param {Statement[]} queries
  * @returns {Promise<any[][]>} the rows of each query, as objects
  */
 export async function readCatalog(path, queries) {
-  const marked = queries.map((statement) => ({ ...statement, query: ownStatement(statement.query) }));
-  const { results } = await post(`${path}/sql`, { queries: marked, read_only: true });
-  return results.map((/** @type {{rows: any[]}} */ result) => result.rows);
+  const cursors = queries.map((statement, i) => ({ ...statement, query: ownStatement(`DECLARE own_${i} CURSOR FOR ${statement.query}`) }));
+  const fetches = queries.map((_, i) => ({ query: ownStatement(`FETCH ALL FROM own_${i}`) }));
+  const { results } = await post(`${path}/sql`, { queries: [BUILT_IN_PATH, ...cursors, USUAL_PATH, ...fetches], read_only: true });
+  return results.slice(-queries.length).map((/** @type {{rows: any[]}} */ result) => result.rows);
+}
+
+/**
+ * Runs statements that need only built-in objects in one transaction.
+ *
+ * @param {string} path of the database
+ * @param {Statement[]} queries
+ */
+export function administer(path, queries) {
+  return transact(path, [BUILT_IN_PATH, ...queries]);
 }
 
 /**
  * Runs statements in one transaction. Values stay PostgreSQL's text, because JavaScript would round large numbers.
+ * The database's search path applies, because its triggers and views need it. So qualify every function, operator and type.
  *
  * @param {string} path of the database
  * @param {Statement[]} queries

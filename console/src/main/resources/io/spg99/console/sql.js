@@ -10,6 +10,7 @@ import { KeptQueries } from './kept.js';
 import { planOf, planView } from './plan.js';
 import { resultView } from './results.js';
 import { keptPages } from './rights.js';
+import { readCatalog } from './session.js';
 import { errorKind, update, why } from './ui.js';
 import { t } from './words.js';
 import './words-data.js';
@@ -26,12 +27,12 @@ const EXPLAIN = 'EXPLAIN (FORMAT JSON) ';
 const MAX_COLUMNS = 10000;
 
 /** What the owner can see, without what is PostgreSQL's own. */
-const SCHEMA = `SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE quote_ident(n.nspname) || '.' END || quote_ident(c.relname),
-    quote_ident(a.attname)
+const SCHEMA = `SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE quote_ident(n.nspname) || '.' END || quote_ident(c.relname) AS "table",
+    quote_ident(a.attname) AS "column"
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
   WHERE c.relkind IN ('r', 'v', 'm', 'f', 'p') AND a.attnum > 0 AND NOT a.attisdropped
     AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast') AND n.nspname NOT LIKE 'pg_temp%'
-  ORDER BY c.relname, a.attnum`;
+  ORDER BY c.relname, a.attnum LIMIT ${MAX_COLUMNS}`;
 
 const CHANGES_SCHEMA = /\b(create|alter|drop)\b/i;
 
@@ -166,9 +167,9 @@ class SqlPage {
 
   /** Only after something has run: then the database is awake, and used. */
   async loadSchema() {
-    const found = await runSql(this.path, { script: SCHEMA, max_rows: MAX_COLUMNS, read_only: true }).catch(() => undefined);
-    if (found?.results?.length) {
-      this.editor.setSchema(found.results[0].rows);
+    const [columns] = await readCatalog(this.path, [{ query: SCHEMA }]).catch(() => []);
+    if (columns) {
+      this.editor.setSchema(columns.map(({ table, column }) => [table, column]));
     }
   }
 

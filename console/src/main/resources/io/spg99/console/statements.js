@@ -1,5 +1,7 @@
-// The statements that read and change a table's rows. Names are quoted, and values are parameters.
+// The statements that read and change a table's rows. Names are quoted, and values are parameters. They run with the
+// database's search path, so each function, operator and type has its schema.
 
+/** @typedef {import('./types.js').Column} Column */
 /** @typedef {import('./types.js').Statement} Statement */
 /** @typedef {import('./types.js').Table} Table */
 /** @typedef {{column: string, operator: string, value: string}} Filter */
@@ -17,17 +19,20 @@ export const EDITED_LENGTH = 200_000;
 /** The name in the error of a change whose key did not match exactly one row. Its detail is the number of rows. */
 export const ONE_ROW = 'console_one_row';
 
-/** @type {Record<string, (column: string, value: () => string) => string>} */
+/** A role can create arrays, composite types, enums and ranges, and its own function that casts them to text. */
+const CATEGORIES_OF_ROLES = ['A', 'C', 'E', 'R'];
+
+/** @type {Record<string, (column: Column, value: () => string) => string>} */
 export const OPERATORS = {
-  '=': (column, value) => `${column} = ${value()}`,
-  '≠': (column, value) => `${column} IS DISTINCT FROM ${value()}`,
-  '<': (column, value) => `${column} < ${value()}`,
-  '≤': (column, value) => `${column} <= ${value()}`,
-  '>': (column, value) => `${column} > ${value()}`,
-  '≥': (column, value) => `${column} >= ${value()}`,
-  contains: (column, value) => `strpos(lower(${column}::text), lower(${value()})) > 0`,
-  'IS NULL': (column) => `${column} IS NULL`,
-  'IS NOT NULL': (column) => `${column} IS NOT NULL`,
+  '=': (column, value) => compare(column, '=', value()),
+  '≠': (column, value) => `(${compare(column, '=', value())}) IS NOT TRUE`,
+  '<': (column, value) => compare(column, '<', value()),
+  '≤': (column, value) => compare(column, '<=', value()),
+  '>': (column, value) => compare(column, '>', value()),
+  '≥': (column, value) => compare(column, '>=', value()),
+  contains: (column, value) => `pg_catalog.strpos(pg_catalog.lower(${textOf(column)}), pg_catalog.lower(${value()})) OPERATOR(pg_catalog.>) 0`,
+  'IS NULL': ({ name }) => `${of(name)} IS NULL`,
+  'IS NOT NULL': ({ name }) => `${of(name)} IS NOT NULL`,
 };
 
 /** @param {string} name */
@@ -40,6 +45,27 @@ const nameOf = (table) => `${quoted(table.schema)}.${quoted(table.name)}`;
 
 /** With its table's alias, so that ORDER BY cannot mean an output column of the same name. @param {string} column */
 const of = (column) => `t.${quoted(column)}`;
+
+/** @param {Table} table @param {string} name */
+const columnOf = (table, name) => /** @type {Column} */ (table.columns.find((column) => column.name === name));
+
+/**
+ * Both sides have exactly the operator's type, so that no other operator matches better. PostgreSQL has quoted the names.
+ *
+ * @param {Column} column
+ * @param {string} operator
+ * @param {string} value
+ */
+function compare({ name, plainType, operators }, operator, value) {
+  return `${of(name)}::${plainType} OPERATOR(${operators[operator] ?? 'pg_catalog'}.${operator}) ${value}::${plainType}`;
+}
+
+/** concat uses the type's output function instead of a cast, but turns NULL into an empty text. @param {Column} column */
+function textOf({ name, category }) {
+  return CATEGORIES_OF_ROLES.includes(category)
+    ? `CASE WHEN pg_catalog.num_nulls(${of(name)}) OPERATOR(pg_catalog.=) 0 THEN pg_catalog.concat(${of(name)}) END`
+    : `${of(name)}::pg_catalog.text`;
+}
 
 /** @param {(parameter: (value: string | null) => string) => string} write @returns {Statement} */
 function statement(write) {
@@ -56,12 +82,12 @@ function order({ key }, { sort }) {
 
 /** @param {Table} table @param {Selection} selection @param {(value: string) => string} parameter */
 function from(table, { filters }, parameter) {
-  const conditions = filters.map(({ column, operator, value }) => OPERATORS[operator](of(column), () => parameter(value)));
+  const conditions = filters.map(({ column, operator, value }) => OPERATORS[operator](columnOf(table, column), () => parameter(value)));
   return `FROM ${nameOf(table)} t${conditions.length ? ` WHERE ${conditions.join(' AND ')}` : ''}`;
 }
 
 /** One character more than is used shows that a value was cut. @param {Table} table @param {number} length */
-const cut = (table, length) => table.columns.map(({ name }) => `left(${of(name)}::text, ${length + 1})`);
+const cut = (table, length) => table.columns.map((column) => `pg_catalog.left(${textOf(column)}, ${length + 1})`);
 
 /**
  * A page, and one row more if there is another page. Each row has the cut values, and then the whole key.
@@ -90,14 +116,12 @@ export function allRows(table, selection) {
 
 /** @param {Table} table @param {Selection} selection */
 export function countRows(table, selection) {
-  return statement((parameter) => `SELECT count(*) ${from(table, selection, parameter)}`);
+  return statement((parameter) => `SELECT pg_catalog.count(*) ${from(table, selection, parameter)}`);
 }
 
 /** @param {Table} table @param {string[]} key @param {(value: string) => string} parameter */
 function byKey(table, key, parameter) {
-  // PostgreSQL has quoted the name of the type.
-  const type = (/** @type {string} */ column) => table.columns.find(({ name }) => name === column)?.plainType;
-  return `WHERE ${table.key.map((column, i) => `${of(column)} = ${parameter(key[i])}::${type(column)}`).join(' AND ')}`;
+  return `WHERE ${table.key.map((column, i) => compare(columnOf(table, column), '=', parameter(key[i]))).join(' AND ')}`;
 }
 
 /** @param {Table} table @param {string[]} key */
@@ -113,9 +137,10 @@ export function oneRow(table, key) {
  * @returns {Statement[]}
  */
 function onOneRow({ query, params }) {
-  const check = `DO $$ BEGIN IF current_setting('console.rows') <> '1' THEN RAISE cardinality_violation
-    USING MESSAGE = 'the change must affect exactly one row', CONSTRAINT = '${ONE_ROW}', DETAIL = current_setting('console.rows'); END IF; END $$`;
-  return [{ query: `WITH changed AS (${query} RETURNING 1) SELECT set_config('console.rows', count(*)::text, true) FROM changed`, params }, { query: check }];
+  const check = `DO $$ BEGIN IF pg_catalog.current_setting('console.rows') OPERATOR(pg_catalog.<>) '1' THEN RAISE cardinality_violation
+    USING MESSAGE = 'the change must affect exactly one row', CONSTRAINT = '${ONE_ROW}', DETAIL = pg_catalog.current_setting('console.rows'); END IF; END $$`;
+  const counted = `SELECT pg_catalog.set_config('console.rows', pg_catalog.count(*)::pg_catalog.text, true) FROM changed`;
+  return [{ query: `WITH changed AS (${query} RETURNING 1) ${counted}`, params }, { query: check }];
 }
 
 /** @param {Table} table @param {string[]} key @param {Assignment[]} assignments */

@@ -292,7 +292,8 @@
  * @typedef {object} Column
  * @property {string} name
  * @property {string} type
- * @property {string} plainType without a length or precision, so that a cast to it cuts nothing
+ * @property {string} plainType with its schema; no domain, and without a length or precision, so that a cast to it cuts nothing
+ * @property {Record<string, string>} operators the schema of each operator that takes exactly that type
  * @property {string} category pg_type.typcategory
  * @property {boolean} isNullable
  * @property {boolean} isGenerated from other columns

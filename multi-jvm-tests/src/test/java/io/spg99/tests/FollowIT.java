@@ -232,6 +232,21 @@ class FollowIT {
     }
 
     @Test
+    void givenAnOwnersShadows_whenASuperuserFollowsAndCutsOver_thenNoneIsUsed() throws Exception {
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("shadowed", "");
+        source.execute("shadowed", Shadows.sql());
+
+        follow(source, "shadowed").good();
+        source.execute("shadowed", "INSERT INTO pet VALUES ('Tom')");
+        cutover().await().good();
+
+        try (Connection copy = cli.connect(NAME)) {
+            assertEquals(3, FirstColumn.number(copy, "SELECT count(*) FROM pet"));
+        }
+    }
+
+    @Test
     void givenChangesThatReplicationDoesNotCarry_thenTheCutoverRefuses_andABrokenFollowSaysSo() throws Exception {
         SourceServer source = SourceServer.shared(17);
         String database = "not_carried";

@@ -61,6 +61,14 @@ class McpIT {
         }
     }
 
+    @Test
+    void givenAnOwnersShadows_whenTheSchemaIsDescribed_thenNoneIsUsed() throws Exception {
+        try (OwnTenant tenant = OwnTenant.create(dev)) {
+            tenant.execute("app", Shadows.sql());
+            runClient("shadows", tenant.name() + "/app", dev.get("api_key"));
+        }
+    }
+
     private String rowsAfter(String scenario, String key) throws Exception {
         String database = "mcp_" + scenario;
         assertEquals(
@@ -74,7 +82,7 @@ class McpIT {
                     CREATE TABLE item (id int PRIMARY KEY, name text);
                     INSERT INTO item VALUES (1, 'чай');
                     CREATE FUNCTION wipe() RETURNS void LANGUAGE sql AS 'DELETE FROM item'""");
-            runClient(scenario, database, key);
+            runClient(scenario, cli.name(database), key);
             return FirstColumn.text(owner, ROWS);
         } finally {
             cli.delete(database);
@@ -91,7 +99,7 @@ class McpIT {
                         "src/test/resources/clients/node/mcp.cjs",
                         scenario,
                         Cli.LAUNCHER.toString(),
-                        cli.name(database))
+                        database)
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
         node.environment().remove("SPG99_PROFILE");

@@ -1,6 +1,7 @@
 package io.spg99.client.mcp;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
@@ -20,15 +21,36 @@ record Scripts(JsonApi api) {
 
     private static final String READ_ONLY = "/sql?enforce_read_only=true";
 
+    /** pg_catalog stays first, because pg_get_viewdef runs a query of its own. */
+    private static final String USUAL_PATH =
+            "SELECT set_config(name, concat_ws(', ', 'pg_catalog', nullif(reset_val, '')), true)"
+                    + " FROM pg_settings WHERE name = 'search_path'";
+
     ObjectNode read(Database database, String sql, int maxRows) {
         return run(database.path() + READ_ONLY, List.of(TIME_LIMIT), sql, maxRows);
     }
 
-    /** Returns the rows of one of our own queries as objects. */
+    /**
+     * Returns the rows of one of our own queries as objects. The cursor resolves the query's names among the built-in
+     * objects, so that no function of a role runs. It is read with the database's search path, by which PostgreSQL
+     * finds the table that the agent has named, and shortens the names in the result.
+     */
     JsonNode query(Database database, String sql, String parameter) {
-        ObjectNode body = JsonApi.object().put("query", sql);
-        body.putArray("params").add(parameter);
-        return api.postCancellable(database.path() + READ_ONLY, body).path("rows");
+        ObjectNode body = JsonApi.object();
+        ArrayNode queries = body.putArray("queries");
+        addOwn(queries, "SET LOCAL search_path = pg_catalog, pg_temp");
+        addOwn(queries, "DECLARE own CURSOR FOR " + sql).putArray("params").add(parameter);
+        addOwn(queries, USUAL_PATH);
+        addOwn(queries, "FETCH ALL FROM own");
+        return api.postCancellable(database.path() + READ_ONLY, body)
+                .path("results")
+                .path(queries.size() - 1)
+                .path("rows");
+    }
+
+    /** The comment hides the statement from the statistics. */
+    private static ObjectNode addOwn(ArrayNode queries, String sql) {
+        return queries.addObject().put("query", "/* spg99 */ " + sql);
     }
 
     ObjectNode write(Database database, String sql, boolean inTransaction) {

@@ -21,8 +21,10 @@ public enum Checksum {
     /** These types order their parts by bytes, so another encoding changes their text but not its length. */
     private static final Set<String> ORDERED_BY_BYTES = Set.of("jsonb", "_jsonb", "hstore", "tsvector");
 
+    /** A role can give its own type such a name, and a cast to text. Only a superuser can create a type of category U. */
     private static final String COLUMNS = """
-            SELECT attname, typname FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+            SELECT attname, CASE WHEN t.oid < 16384 OR typcategory = 'U' THEN typname ELSE '' END
+            FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
             WHERE attrelid = ?::regclass AND attnum > 0 AND NOT attisdropped""";
 
     /** Returns the fastest method that gives the same sums at this source and in its copy. */
@@ -44,12 +46,12 @@ public enum Checksum {
                         .map(column -> value(Sql.identifier(column.getKey()), column.getValue()))
                         .collect(Collectors.joining(", ", "ROW(", ")::text"));
         return this == OF_BYTES
-                ? "hashtextextended(" + row + " COLLATE \"C\", 0)"
-                : ofBytes("convert_to(" + row + ", 'UTF8')");
+                ? "pg_catalog.hashtextextended(" + row + " COLLATE \"C\", 0)"
+                : ofBytes("pg_catalog.convert_to(" + row + ", 'UTF8')");
     }
 
     private String value(String column, String type) {
-        return this == OF_CHARACTERS && ORDERED_BY_BYTES.contains(type) ? "length(" + column + "::text)" : column;
+        return this == OF_CHARACTERS && ORDERED_BY_BYTES.contains(type) ? "pg_catalog.length(" + column + "::text)" : column;
     }
 
     /** Returns a query for the number of large objects and their checksum. It reads 1 MiB at a time. */
@@ -66,6 +68,6 @@ public enum Checksum {
     }
 
     private static String ofBytes(String bytes) {
-        return "('x' || left(encode(sha256(" + bytes + "), 'hex'), 16))::bit(64)::bigint";
+        return "pg_catalog.concat('x', pg_catalog.left(pg_catalog.encode(pg_catalog.sha256(%s), 'hex'), 16))::bit(64)::bigint".formatted(bytes);
     }
 }

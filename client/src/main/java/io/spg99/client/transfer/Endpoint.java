@@ -53,8 +53,8 @@ public final class Endpoint {
      * last settings give each value the same text on every server, which a {@link Checksum} needs.
      */
     private static final String SESSION = """
-            SELECT pg_catalog.set_config(name, wanted, false) FROM pg_catalog.pg_settings JOIN (VALUES
-                ('search_path', 'pg_catalog'), ('row_security', 'off'), ('default_transaction_read_only', 'off'),
+            SELECT set_config(name, wanted, false) FROM pg_settings JOIN (VALUES
+                ('row_security', 'off'), ('default_transaction_read_only', 'off'),
                 ('statement_timeout', '0'), ('lock_timeout', '0'), ('transaction_timeout', '0'),
                 ('idle_session_timeout', '0'), ('idle_in_transaction_session_timeout', '0'),
                 ('standard_conforming_strings', 'on'), ('quote_all_identifiers', 'off'),
@@ -169,6 +169,7 @@ public final class Endpoint {
     public Connection connect() {
         Connection connection = connect(Map.of());
         try {
+            Sql.useBuiltInNames(connection);
             Sql.execute(connection, SESSION);
             return connection;
         } catch (SQLException e) {

@@ -65,7 +65,7 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
 
     private static Part read(Connection connection, Table table, Checksum method) throws SQLException {
         String query =
-                "SELECT count(*), sum(%s) FROM ONLY %s".formatted(method.ofRow(connection, table.name()), table.name());
+                "SELECT pg_catalog.count(*), pg_catalog.sum(%s) FROM ONLY %s".formatted(method.ofRow(connection, table.name()), table.name());
         return table.query(connection, query, part(table.root())).getFirst();
     }
 

@@ -111,12 +111,18 @@ record ServerSettings(List<Setting> settings, Money money) {
                 new Money(moneyLocale, money.get(1).equals("true"), money.get(2).equals("2")));
     }
 
-    /** The first row describes money. Each other one has a name, its value and the source of that. */
+    /**
+     * The first row describes money. Each other one has a name, its value and the source of that. The session must keep
+     * its search path, which is one of these values, so every name is qualified.
+     */
     private static String query(Set<String> names) {
         return """
             SELECT wanted, pg_catalog.current_setting(wanted, true), source
-            FROM pg_catalog.unnest(ARRAY[%s]) wanted LEFT JOIN pg_catalog.pg_settings ON pg_catalog.lower(name) = wanted
-            UNION ALL SELECT '', ((-1234.5)::money::text = '-$1,234.50')::text, pg_catalog.scale(1::money::numeric)::text
+            FROM pg_catalog.unnest(ARRAY[%s]) wanted
+                LEFT JOIN pg_catalog.pg_settings ON pg_catalog.lower(name) OPERATOR(pg_catalog.=) wanted
+            UNION ALL SELECT '',
+                ((-1234.5)::pg_catalog.money::pg_catalog.text OPERATOR(pg_catalog.=) '-$1,234.50')::pg_catalog.text,
+                pg_catalog.scale(1::pg_catalog.money::pg_catalog.numeric)::pg_catalog.text
             ORDER BY 1""".formatted(names.stream().map(Sql::literal).collect(Collectors.joining(", ")));
     }
 

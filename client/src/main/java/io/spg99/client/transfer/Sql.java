@@ -27,6 +27,11 @@ public final class Sql {
         return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'";
     }
 
+    /** Call it before any other statement. Until then, even {@code =} can be an operator of the database's owner. */
+    public static void useBuiltInNames(Connection connection) throws SQLException {
+        execute(connection, "SET search_path = pg_catalog");
+    }
+
     public static void execute(Connection connection, String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);

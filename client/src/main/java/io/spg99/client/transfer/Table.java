@@ -31,7 +31,10 @@ public record Table(
                     UNION ALL
                     SELECT 'pg_statistic_ext'::regclass, oid FROM pg_statistic_ext WHERE stxrelid = ?::regclass)""";
 
-    /** Runs a query on this table. If a function may rely on the session's own search_path, the query gets that. */
+    /**
+     * Runs a query on this table. If a function may rely on the session's own search_path, the query gets that, after
+     * {@code pg_catalog}. So the query must qualify its functions and operators, or a role's better match would run.
+     */
     public <T> List<T> query(Connection connection, String sql, Sql.Row<T> reader) throws SQLException {
         if (Sql.number(connection, PLANNING_CALLS_FUNCTIONS, name, name) == 0) {
             return Sql.list(connection, sql, reader);
@@ -41,7 +44,7 @@ public record Table(
                 "SELECT set_config(name, 'pg_catalog, ' || reset_val, false) FROM pg_settings"
                         + " WHERE name = 'search_path' AND reset_val <> ''");
         List<T> rows = Sql.list(connection, sql, reader);
-        Sql.execute(connection, "SET search_path = pg_catalog");
+        Sql.useBuiltInNames(connection);
         return rows;
     }
 

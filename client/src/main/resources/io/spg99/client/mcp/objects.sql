@@ -1,4 +1,3 @@
-/* spg99 */
 -- The objects of the schema $1, or of all schemas if $1 is empty. Partitions and the members of extensions are left out.
 WITH object (rank, catalog, oid, schema, name, definition) AS (
     SELECT 1, c.tableoid, c.oid, c.relnamespace, c.oid::regclass::text,

@@ -1,4 +1,3 @@
-/* spg99 */
 -- The table or view $1, in one row.
 SELECT c.oid::regclass::text AS name,
        (pg_identify_object(c.tableoid, c.oid, 0)).type,
@@ -28,4 +27,5 @@ SELECT c.oid::regclass::text AS name,
        pg_get_partkeydef(c.oid) AS partitioned_by,
        pg_get_viewdef(c.oid, true) AS view_definition
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-WHERE c.oid = $1::text::regclass
+-- Without the subquery, the planner would look the name up before the search path is set.
+WHERE c.oid = (SELECT $1::text::regclass)

@@ -20,6 +20,10 @@ public final class OwnerSession implements AutoCloseable {
         T read(ResultSet row) throws SQLException;
     }
 
+    /** A role that owns the database can store other values, which would change what a statement means. */
+    private static final String OWN_SETTINGS = "SET search_path = pg_catalog, pg_temp;"
+            + " SET standard_conforming_strings = on; SET session_replication_role = replica";
+
     private final Connection connection;
 
     private OwnerSession(Connection connection) {
@@ -36,7 +40,7 @@ public final class OwnerSession implements AutoCloseable {
         source.setMaxResultBuffer("16M");
         OwnerSession session = new OwnerSession(source.getConnection(tunnel.user(), tunnel.password()));
         try {
-            session.execute("SET search_path = pg_catalog; SET session_replication_role = replica");
+            session.execute(OWN_SETTINGS);
             return session;
         } catch (SQLException e) {
             session.close();

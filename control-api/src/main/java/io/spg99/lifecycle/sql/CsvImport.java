@@ -59,13 +59,18 @@ public final class CsvImport implements Transfer {
         List<SqlStatement> statements = new ArrayList<>();
         if (!types.isEmpty()) {
             statements.add(SqlStatement.around(IntStream.range(0, names.size())
-                    .mapToObj(i -> names.get(i) + " " + types.get(i))
+                    .mapToObj(i -> names.get(i) + " " + builtIn(types.get(i)))
                     .collect(Collectors.joining(", ", "CREATE TABLE " + target + " (", ")"))));
         }
         statements.add(SqlWork.statement(
                 "COPY " + target + " (" + String.join(", ", names) + ") FROM STDIN (FORMAT csv, HEADER)", 0));
         SqlWork transaction = SqlWork.transaction("BEGIN", statements, false, false);
         return new SqlWork(transaction.turns(), new SqlWork.Form(false, false, false, false), 0);
+    }
+
+    /** The search path may find a role's domain of the same name first. A keyword always means the built-in type. */
+    private static String builtIn(String type) {
+        return type.equals("bigint") || type.equals("boolean") ? type : "pg_catalog." + type;
     }
 
     @Override

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
+import io.spg99.tests.Shadows;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.Browser;
 import io.spg99.tests.process.DevProcess;
@@ -600,6 +601,48 @@ class ConsolePagesIT {
         }
         assertFalse(tabs.sent().toString().contains("hunter2"));
         assertEquals("0", tabs.sql("SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%SCRAM-SHA%'"));
+    }
+
+    @Test
+    void givenAnOwnersShadows_whenTheTabsWorkInItsDatabase_thenNoneIsUsed() throws IOException {
+        dev.api().call("PUT", "/v2/tenants/demo/dbs/shadowed", "{}");
+        DataTabs shadowed = new DataTabs(browser, dev.api(), "shadowed");
+        shadowed.sql(Shadows.sql());
+
+        shadowed.open("tables?table=pet");
+        browser.see(".grid td", "wild");
+        browser.click(".grid button", "Delete: nick = Polly");
+        shadowed.submit();
+        // The first filter needs the extension's own operator, which ignores case.
+        for (String[] filter : new String[][] {{"nick", "REX"}, {"mood", "wild"}, {"note", "barks"}}) {
+            shadowed.choose(".filter [name=column]", filter[0]);
+            browser.write(".filter [name=value]", filter[1]);
+            browser.click(".filter button", "Filter");
+            browser.see(".chips .chip", filter[1]);
+        }
+        browser.click(".grid button", "Edit: nick = Rex");
+        browser.write("#field-2", "3");
+        shadowed.submit();
+        browser.see(".grid td", "3");
+        shadowed.table("calm_pet");
+        browser.click(".chip", "Structure");
+        browser.see("main", "FROM pet");
+
+        shadowed.open("extensions");
+        browser.see("main", "citext");
+        shadowed.open("roles");
+        browser.click("button", "Create role");
+        browser.write("dialog input[name=name]", "guest");
+        browser.click("dialog button", "Create");
+        browser.see("dialog", "will not be shown again");
+
+        shadowed.open("queries");
+        browser.see(".statistics code", "INSERT INTO public.pet");
+        browser.run("[...document.querySelectorAll('.statistics tr')]"
+                + ".find(row => row.textContent.includes('INSERT INTO public.pet')).querySelector('button').click()");
+        browser.see("dialog .plan", "pet");
+        assertEquals(List.of(), browser.complaints());
+        dev.api().delete("/v2/tenants/demo/dbs/shadowed?force=true&purge=true");
     }
 
     @Test

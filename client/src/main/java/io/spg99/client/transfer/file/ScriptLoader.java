@@ -66,6 +66,7 @@ final class ScriptLoader {
     /** A script that connects again expects the settings of a new session. */
     private void beginSession() throws SQLException {
         Sql.execute(connection, "RESET ROLE; RESET ALL; SET standard_conforming_strings = on");
+        Sql.useBuiltInNames(connection);
         useStored("timezone", "UTC");
         // The driver reads only dates in the ISO style, so only their order is taken.
         String style =
@@ -74,6 +75,7 @@ final class ScriptLoader {
                 connection,
                 "SET datestyle = ISO, "
                         + (style.contains("ymd") ? "YMD" : style.matches(".*(dmy|german|\\beuro).*") ? "DMY" : "MDY"));
+        Sql.execute(connection, "RESET search_path");
     }
 
     /** The driver begins with this machine's time zone, and a stored value can name what the dump has since created. */
@@ -147,8 +149,15 @@ final class ScriptLoader {
     /** Call it when the roles are mapped. */
     void finish() throws SQLException, BadDump {
         Sql.execute(connection, "RESET ROLE");
+        String scriptsPath = Sql.text(connection, "SHOW search_path");
+        Sql.useBuiltInNames(connection);
         useStored("default_text_search_config", "pg_catalog.english");
         Restore.withoutForcedPolicies(connection, () -> {
+            try {
+                Sql.text(connection, "SELECT set_config('search_path', ?, false)", scriptsPath);
+            } catch (SQLException e) {
+                throw TransferFailure.of("cannot restore the script's search_path", e);
+            }
             for (Statement statement : last) {
                 run(statement, statement.text());
             }

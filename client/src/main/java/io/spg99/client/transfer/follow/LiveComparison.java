@@ -130,8 +130,10 @@ record LiveComparison(Link link, Target target, Connection here) {
             String query = String.format(
                     Locale.ROOT,
                     """
-            SELECT hash & 65535, sum(hash >> 16), bool_or(recent)
-            FROM (SELECT %s AS hash, age(%s) BETWEEN age('%d'::xid) AND age('%d'::xid) AS recent FROM ONLY %s OFFSET 0) t
+            SELECT hash OPERATOR(pg_catalog.&) 65535, pg_catalog.sum(hash OPERATOR(pg_catalog.>>) 16),
+                pg_catalog.bool_or(age OPERATOR(pg_catalog.>=) pg_catalog.age('%3$d'::xid)
+                    AND age OPERATOR(pg_catalog.<=) pg_catalog.age('%4$d'::xid))
+            FROM (SELECT %1$s AS hash, pg_catalog.age(%2$s) AS age FROM ONLY %5$s OFFSET 0) t
             GROUP BY 1""",
                     method.ofRow(side.snapshot(), table.name()),
                     side.column(),

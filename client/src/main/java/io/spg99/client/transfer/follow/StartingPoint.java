@@ -37,9 +37,10 @@ final class StartingPoint implements AutoCloseable {
 
     /** Waits for the source's running transactions. The snapshot is valid until {@link #releaseSnapshot}. */
     String create() throws SQLException {
+        Sql.useBuiltInNames(connection);
         Sql.execute(
                 connection,
-                "SELECT pg_catalog.set_config(name, '0', false) FROM pg_catalog.pg_settings WHERE name IN"
+                "SELECT set_config(name, '0', false) FROM pg_settings WHERE name IN"
                         + " ('idle_in_transaction_session_timeout', 'idle_session_timeout', 'transaction_timeout',"
                         + " 'statement_timeout', 'lock_timeout')");
         try (Statement statement = connection.createStatement();

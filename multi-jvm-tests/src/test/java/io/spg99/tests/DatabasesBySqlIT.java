@@ -272,7 +272,8 @@ class DatabasesBySqlIT {
         assertTrue(tenant.refused("55000", "other", "SELECT 1").contains("not currently accepting connections"));
         assertEquals(
                 "other,template0",
-                tenant.query("app", "SELECT datname FROM pg_database WHERE datistemplate AND NOT datallowconn ORDER BY 1"));
+                tenant.query(
+                        "app", "SELECT datname FROM pg_database WHERE datistemplate AND NOT datallowconn ORDER BY 1"));
         tenant.refused("42809", "app", "DROP DATABASE other");
         tenant.execute("app", "ALTER DATABASE other WITH is_template false", "DROP DATABASE other");
     }
@@ -301,7 +302,8 @@ class DatabasesBySqlIT {
         assertEquals(expected, tenant.query("app", rows));
         assertEquals(
                 "",
-                tenant.query("app", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'template1'"));
+                tenant.query(
+                        "app", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'template1'"));
         for (String sql : List.of(
                 "DROP DATABASE IF EXISTS postgres",
                 "ALTER DATABASE template1 RENAME TO other",
@@ -329,7 +331,8 @@ class DatabasesBySqlIT {
                     "DROP DATABASE IF EXISTS \"migrated_template\"",
                     copy.formatted("migrated_template", "app"),
                     "ALTER DATABASE \"migrated_template\" WITH is_template = TRUE");
-            assertEquals("app", tenant.get("migrated_template").body().path("parent").asText());
+            assertEquals(
+                    "app", tenant.get("migrated_template").body().path("parent").asText());
 
             try (Connection client = tenant.connect("app")) {
                 execute(client, "INSERT INTO item VALUES (2)");
@@ -337,7 +340,8 @@ class DatabasesBySqlIT {
                         "postgres", "DROP DATABASE \"app\" WITH (FORCE)", copy.formatted("app", "migrated_template"));
             }
             assertEquals(kept, tenant.query("app", "TABLE item"));
-            assertEquals("migrated_template", tenant.get("app").body().path("parent").asText());
+            assertEquals(
+                    "migrated_template", tenant.get("app").body().path("parent").asText());
         }
     }
 
@@ -347,8 +351,8 @@ class DatabasesBySqlIT {
         tenant.put("other", "{\"sql_managed\": true}");
         String mark = "UPDATE pg_database SET datistemplate = true WHERE datname = 'other'";
         try (Connection admin = connect("app", "&preferQueryMode=" + mode, tenant.user(), tenant.password());
-                PreparedStatement update =
-                        admin.prepareStatement("UPDATE pg_catalog.pg_database SET datistemplate = ? WHERE datname = ?")) {
+                PreparedStatement update = admin.prepareStatement(
+                        "UPDATE pg_catalog.pg_database SET datistemplate = ? WHERE datname = ?")) {
             update.setBoolean(1, true);
             for (String name : List.of("app", "other", "missing")) {
                 update.setString(2, name);

@@ -95,11 +95,7 @@ class McpIT {
         Path out = directory.resolve("out");
         Path err = directory.resolve("err");
         ProcessBuilder node = new ProcessBuilder(
-                        "node",
-                        "src/test/resources/clients/node/mcp.cjs",
-                        scenario,
-                        Cli.LAUNCHER.toString(),
-                        database)
+                        "node", "src/test/resources/clients/node/mcp.cjs", scenario, Cli.LAUNCHER.toString(), database)
                 .redirectOutput(out.toFile())
                 .redirectError(err.toFile());
         node.environment().remove("SPG99_PROFILE");

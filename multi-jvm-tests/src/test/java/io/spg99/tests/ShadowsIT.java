@@ -52,7 +52,8 @@ class ShadowsIT {
     void givenShadows_whenThePlatformWorksInTheDatabase_thenOnlyTheUsersOwnSqlFindsThem() throws Exception {
         String app = tenant.path("app");
         assertTrue(tenant.refused("P0001", "app", "SELECT 1 = 1").contains("the planted int4eq"));
-        String ownSql = dev.api().post(app + "/sql", "{\"query\": \"SELECT 1 = 1\"}").toString();
+        String ownSql =
+                dev.api().post(app + "/sql", "{\"query\": \"SELECT 1 = 1\"}").toString();
         assertTrue(ownSql.contains("the planted int4eq"), ownSql);
 
         good(dev.api().post(app + "/import?table=visit&create=text,date,bigint", "nick,day,n\nRex,2020-01-02,3\n"));
@@ -83,7 +84,8 @@ class ShadowsIT {
     @Test
     void givenShadows_whenExportedAndImported_thenNoneIsUsed(@TempDir Path directory) throws Exception {
         Cli cli = new Cli(dev);
-        Map<String, String> builds = Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        Map<String, String> builds =
+                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
         String file = directory.resolve("app.dump").toString();
 
         cli.run(builds, "db", "export", tenant.name() + "/app", file).good();

@@ -51,7 +51,9 @@ public enum Checksum {
     }
 
     private String value(String column, String type) {
-        return this == OF_CHARACTERS && ORDERED_BY_BYTES.contains(type) ? "pg_catalog.length(" + column + "::text)" : column;
+        return this == OF_CHARACTERS && ORDERED_BY_BYTES.contains(type)
+                ? "pg_catalog.length(" + column + "::text)"
+                : column;
     }
 
     /** Returns a query for the number of large objects and their checksum. It reads 1 MiB at a time. */
@@ -68,6 +70,7 @@ public enum Checksum {
     }
 
     private static String ofBytes(String bytes) {
-        return "pg_catalog.concat('x', pg_catalog.left(pg_catalog.encode(pg_catalog.sha256(%s), 'hex'), 16))::bit(64)::bigint".formatted(bytes);
+        return "pg_catalog.concat('x', pg_catalog.left(pg_catalog.encode(pg_catalog.sha256(%s), 'hex'), 16))::bit(64)::bigint"
+                .formatted(bytes);
     }
 }

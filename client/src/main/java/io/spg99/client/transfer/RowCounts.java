@@ -64,8 +64,8 @@ public record RowCounts(Map<String, Long> tables, Map<String, Long> checksums, C
     }
 
     private static Part read(Connection connection, Table table, Checksum method) throws SQLException {
-        String query =
-                "SELECT pg_catalog.count(*), pg_catalog.sum(%s) FROM ONLY %s".formatted(method.ofRow(connection, table.name()), table.name());
+        String query = "SELECT pg_catalog.count(*), pg_catalog.sum(%s) FROM ONLY %s"
+                .formatted(method.ofRow(connection, table.name()), table.name());
         return table.query(connection, query, part(table.root())).getFirst();
     }
 

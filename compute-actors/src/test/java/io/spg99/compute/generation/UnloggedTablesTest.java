@@ -64,7 +64,8 @@ class UnloggedTablesTest {
                     "CREATE TEMP TABLE scratch (); ALTER TABLE scratch SET UNLOGGED")) {
                 assertEquals(
                         "42P16",
-                        assertThrows(SQLException.class, () -> run(owner, temporary)).getSQLState(),
+                        assertThrows(SQLException.class, () -> run(owner, temporary))
+                                .getSQLState(),
                         temporary);
             }
             assertEquals("", ask(owner, UNLOGGED));

@@ -66,7 +66,11 @@ public final class SubscriptionProbe {
                             owner.orElseThrow().pgUser(),
                             owner.orElseThrow().password(),
                             database.name(),
-                            Map.of("application_name", "spg99-import-" + database.databaseId(), "search_path", "pg_catalog"));
+                            Map.of(
+                                    "application_name",
+                                    "spg99-import-" + database.databaseId(),
+                                    "search_path",
+                                    "pg_catalog"));
                     return ranges.stream()
                             .map(range -> NetUtil.createInetAddressFromIpAddressString(range.split("/", 2)[0]))
                             .findFirst()

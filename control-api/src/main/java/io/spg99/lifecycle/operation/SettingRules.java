@@ -94,8 +94,8 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
     }
 
     void requireMayWiden(DatabaseSetting setting, String before, String after) {
-        boolean narrows = setting.type() instanceof ValueType.Addresses
-                && ranges(before).allowsAllOf(ranges(after));
+        boolean narrows =
+                setting.type() instanceof ValueType.Addresses && ranges(before).allowsAllOf(ranges(after));
         if (!narrows) {
             setting.accessGuard(before, after).ifPresent(guard -> require(guard, "this change of " + setting.field()));
         }

@@ -113,7 +113,9 @@ public final class SiblingStatements {
             }
             boolean changes = request.kind() == Kind.ALTER || request.kind() == Kind.RUN;
             if (!changes || !caller.isTenant() || !SiblingRows.MAINTENANCE.contains(name)) {
-                return refuse(caller, Refusal.denied(
+                return refuse(
+                        caller,
+                        Refusal.denied(
                                 request.kind() == Kind.DROP ? "drop" : "alter",
                                 "The platform provides the database \"" + name + "\".",
                                 "Leave the statement out."));

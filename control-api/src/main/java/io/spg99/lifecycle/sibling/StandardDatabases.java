@@ -25,7 +25,8 @@ final class StandardDatabases {
      * @param locale the tenant's default
      * @param mayLogIn whether the caller's login would create a maintenance database
      */
-    static List<Sibling> addTo(List<Sibling> page, String after, String current, Optional<String> locale, boolean mayLogIn) {
+    static List<Sibling> addTo(
+            List<Sibling> page, String after, String current, Optional<String> locale, boolean mayLogIn) {
         Optional<String> order = IcuLocale.of(
                 locale.map(name -> Map.of(DatabaseSetting.LOCALE.field(), name)).orElse(Map.of()));
         Stream<Sibling> missing = NAMES.stream()

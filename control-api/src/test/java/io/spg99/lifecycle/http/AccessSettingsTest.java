@@ -55,8 +55,7 @@ class AccessSettingsTest {
     static void createKey() {
         API.send("PUT", TENANT, "");
         weak = API.with(API.post("/v2/keys", """
-                {"name": "weak", "scope": "tenant", "tenant": "acme", "permissions": ["can_scale", "can_delete"]}""")
-                .text("secret"));
+                {"name": "weak", "scope": "tenant", "tenant": "acme", "permissions": ["can_scale", "can_delete"]}""").text("secret"));
     }
 
     @AfterAll
@@ -97,7 +96,9 @@ class AccessSettingsTest {
         assertRefused(weak.send("PUT", path, wide));
         assertRefused(weak.post(TENANT + "/dbs", wide.replace("{", "{\"name\": \"new\", ")));
         assertRefused(weak.send(
-                "PUT", path + "_branch", wide.replace("{", "{\"from\": {\"database\": \"" + setting.field() + "\"}, ")));
+                "PUT",
+                path + "_branch",
+                wide.replace("{", "{\"from\": {\"database\": \"" + setting.field() + "\"}, ")));
         assertEquals(before, API.get(path).body());
 
         assertAccepted(API.send("PATCH", path, wide));
@@ -120,7 +121,9 @@ class AccessSettingsTest {
         DatabaseSetting setting = DatabaseSetting.ALLOWED_ADDRESSES;
         assertAccepted(API.send("PUT", TENANT + "/dbs/listed", body(setting, "[\"10.0.0.0/8\", \"2001:db8::/32\"]")));
 
-        assertEquals(status, weak.send("PATCH", TENANT + "/dbs/listed", body(setting, value)).status());
+        assertEquals(
+                status,
+                weak.send("PATCH", TENANT + "/dbs/listed", body(setting, value)).status());
     }
 
     @Test

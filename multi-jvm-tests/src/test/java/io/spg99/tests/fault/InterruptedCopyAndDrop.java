@@ -56,7 +56,8 @@ final class InterruptedCopyAndDrop {
         try (Connection copy = connect("copy")) {
             assertEquals(1000, FirstColumn.number(copy, "SELECT count(*) FROM item"));
             assertEquals(
-                    List.of("app", "copy", "postgres", "template0", "template1"), FirstColumn.strings(copy, "SELECT datname FROM pg_database ORDER BY 1"));
+                    List.of("app", "copy", "postgres", "template0", "template1"),
+                    FirstColumn.strings(copy, "SELECT datname FROM pg_database ORDER BY 1"));
         }
         assertEquals(
                 "3D000", assertThrows(SQLException.class, () -> connect("old")).getSQLState());

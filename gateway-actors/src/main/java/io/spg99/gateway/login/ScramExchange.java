@@ -31,12 +31,17 @@ public final class ScramExchange {
 
     private static final String BINDING = "p=tls-server-end-point";
 
-    /** gs2 header (flag, no authorization identity), then the bare message, whose extensions we know none of. */
-    private static final Pattern CLIENT_FIRST = Pattern.compile(
-            "(?<gs2>(?<flag>n|y|p=[A-Za-z0-9.-]+),,)(?<bare>n=[^,\\x00]*,r=(?<nonce>[!-+\\--~]+)(,.*)?)");
+    private static final String VALUE = "[^,\\x00]*+";
 
-    private static final Pattern CLIENT_FINAL = Pattern.compile(
-            "(?<withoutProof>c=(?<binding>[A-Za-z0-9+/=]+),r=(?<nonce>[!-+\\--~]+)(,[^,]+)*),p=(?<proof>[A-Za-z0-9+/=]+)");
+    /** The first message begins with the flag for channel binding. */
+    private static final Pattern FLAG = Pattern.compile("(?<flag>n|y|p=" + VALUE + "),");
+
+    /** The rest of the first message. No optional extension is known, so they are all ignored. */
+    private static final Pattern AFTER_FLAG =
+            Pattern.compile(",(?<bare>n=" + VALUE + ",r=(?<nonce>[!-+\\--~]++)(?:,[A-Za-z]=" + VALUE + ")*+)");
+
+    private static final Pattern CLIENT_FINAL = Pattern.compile("(?<withoutProof>c=(?<binding>" + VALUE
+            + "),r=(?<nonce>" + VALUE + ")(?:,[A-Za-oq-z]=" + VALUE + ")*+),p=(?<proof>" + VALUE + ")");
 
     /** Ends the login. The client is told as much as PostgreSQL tells. */
     public static final class ScramException extends Exception {
@@ -87,30 +92,53 @@ public final class ScramExchange {
         return encrypted ? List.of(SCRAM_PLUS, SCRAM) : List.of(SCRAM);
     }
 
-    /** client-first in, server-first out. */
+    /** Takes the first message of a connection with TLS. */
     public byte[] first(String mechanism, byte[] message) throws ScramException {
-        if (!mechanism.equals(SCRAM) && !mechanism.equals(SCRAM_PLUS)) {
+        return first(true, mechanism, message);
+    }
+
+    /** Takes client-first and returns server-first. The client has been offered the {@link #mechanisms} of its connection. */
+    public byte[] first(boolean encrypted, String mechanism, byte[] message) throws ScramException {
+        if (!mechanisms(encrypted).contains(mechanism)) {
             throw malformed("client selected an invalid SASL authentication mechanism");
         }
         bound = mechanism.equals(SCRAM_PLUS);
-        Matcher matcher = CLIENT_FIRST.matcher(text(message));
+        String whole = text(message);
+        Matcher head = FLAG.matcher(whole);
+        if (!head.lookingAt()) {
+            throw malformed("malformed SCRAM message");
+        }
+        checkFlag(head.group("flag"), encrypted);
+        String rest = whole.substring(head.end());
+        if (rest.startsWith("a")) {
+            throw new ScramException("0A000", "an authorization identity in SCRAM is not supported");
+        }
+        if (rest.startsWith(",m")) {
+            throw new ScramException("0A000", "a mandatory extension of SCRAM is not supported");
+        }
+        Matcher matcher = AFTER_FLAG.matcher(rest);
         if (!matcher.matches()) {
             throw malformed("malformed SCRAM message");
         }
-        String flag = matcher.group("flag");
-        if (flag.equals("y")) {
-            // The client believes that we do not offer channel binding: somebody between us took it out of the list.
-            throw new ScramException("28000", "SCRAM channel binding negotiation error");
-        }
-        if (bound != flag.equals(BINDING)) {
-            throw malformed("malformed SCRAM message");
-        }
-        gs2Header = matcher.group("gs2");
+        gs2Header = head.group() + ",";
         clientFirstBare = matcher.group("bare");
         nonce = matcher.group("nonce") + serverNonce;
         serverFirst = "r=" + nonce + ",s=" + Base64.getEncoder().encodeToString(verifier.salt()) + ",i="
                 + verifier.iterations();
         return Sha256.ascii(serverFirst);
+    }
+
+    private void checkFlag(String flag, boolean encrypted) throws ScramException {
+        if (bound != flag.startsWith("p")) {
+            throw malformed("malformed SCRAM message");
+        }
+        if (bound && !flag.equals(BINDING)) {
+            throw malformed("unsupported SCRAM channel-binding type");
+        }
+        if (encrypted && flag.equals("y")) {
+            // The client has seen no offer of channel binding, so somebody in between has removed it.
+            throw new ScramException("28000", "SCRAM channel binding negotiation error");
+        }
     }
 
     /**
@@ -123,8 +151,9 @@ public final class ScramExchange {
         if (!matcher.matches()) {
             throw malformed("malformed SCRAM message");
         }
-        if (!MessageDigest.isEqual(decode(matcher.group("binding")), expectedBinding())) {
-            throw new ScramException("28000", "SCRAM channel binding check failed");
+        if (!MessageDigest.isEqual(
+                text(matcher.group("binding")), Base64.getEncoder().encode(expectedBinding()))) {
+            throw new ScramException(bound ? "28000" : "08P01", "SCRAM channel binding check failed");
         }
         if (!matcher.group("nonce").equals(nonce)) {
             throw malformed("invalid SCRAM response");

@@ -34,6 +34,8 @@ final class LoginHandler extends ByteToMessageDecoder {
 
     private static final int NONCE_BYTES = 18;
 
+    private static final String DEFAULT_DATABASE = "postgres";
+
     /** Stands for the last message of SCRAM if no password was asked for. */
     private static final byte[] NO_EXCHANGE = {};
 
@@ -56,10 +58,13 @@ final class LoginHandler extends ByteToMessageDecoder {
     private final ClientConnection connection;
     private final GatewayContext gateway;
     private final Map<String, String> parameters;
-    private final LoginRequest request;
     private final FrameDecoder frames;
     private final String user;
-    private final String database;
+
+    /** These two change if the client turns out to have named no database. */
+    private LoginRequest request;
+
+    private String database;
 
     private State state = State.ASKING_DIRECTORY;
     private Optional<Tenant> tenant = Optional.empty();
@@ -182,8 +187,11 @@ final class LoginHandler extends ByteToMessageDecoder {
                 connection.tls.endPoint(),
                 Base64.getEncoder().withoutPadding().encodeToString(nonce));
         state = State.FIRST;
-        boolean encrypted = connection.channel.pipeline().get(SslHandler.class) != null;
-        connection.send(out -> ServerMessages.authenticationSasl(out, ScramExchange.mechanisms(encrypted)));
+        connection.send(out -> ServerMessages.authenticationSasl(out, ScramExchange.mechanisms(isEncrypted())));
+    }
+
+    private boolean isEncrypted() {
+        return connection.channel.pipeline().get(SslHandler.class) != null;
     }
 
     @Override
@@ -228,6 +236,7 @@ final class LoginHandler extends ByteToMessageDecoder {
             case Decoded.Malformed<SaslMessages.Initial> malformed -> connection.fatal(malformed.error());
             case Decoded.Message<SaslMessages.Initial> message -> {
                 byte[] answer = exchange.first(
+                        isEncrypted(),
                         message.value().mechanism(),
                         ByteBufUtil.getBytes(message.value().data()));
                 state = State.LAST;
@@ -304,6 +313,11 @@ final class LoginHandler extends ByteToMessageDecoder {
             return;
         }
         state = State.CREATING;
+        String usual = known.isOwner() ? DEFAULT_DATABASE : known.pgUser();
+        if (database.equals(user) && asked.equals(user) && !usual.equals(database)) {
+            useDatabase(ctx, usual, known, serverFinal);
+            return;
+        }
         (known.isOwner()
                         ? gateway.tenants().create(known.pgUser(), database, connection.remote)
                         : gateway.tenants().open(known, database, connection.remote))
@@ -314,6 +328,29 @@ final class LoginHandler extends ByteToMessageDecoder {
                                         found.filter(now -> isSame(known, now)).orElse(known),
                                         serverFinal),
                                 ctx.executor()))
+                .exceptionally(failure -> {
+                    ctx.executor().execute(() -> onDirectoryFailure(failure));
+                    return null;
+                });
+    }
+
+    /**
+     * A client that names no database asks for the one with its user's name. The tenant's user gets {@code postgres}, as
+     * a stock server's administrator does. For {@code ROLE.TENANT_USER}, the role's name counts.
+     */
+    private void useDatabase(ChannelHandlerContext ctx, String usual, Tenant known, byte[] serverFinal) {
+        request = request.withDatabase(usual);
+        database = request.database();
+        find().thenAcceptAsync(
+                        found -> {
+                            if (!connection.closing()) {
+                                onAuthenticated(
+                                        ctx,
+                                        found.filter(now -> isSame(known, now)).orElse(known),
+                                        serverFinal);
+                            }
+                        },
+                        ctx.executor())
                 .exceptionally(failure -> {
                     ctx.executor().execute(() -> onDirectoryFailure(failure));
                     return null;

@@ -44,6 +44,7 @@ final class LoginRequest {
             "invalid value for parameter \"" + READ + "\"",
             "Use replica or writer. In options, it can be combined only with other -c switches.");
 
+    private final Map<String, String> startup;
     private final Map<String, String> parameters;
     private final Map<String, String> settings = new LinkedHashMap<>();
     private final String replication;
@@ -54,6 +55,7 @@ final class LoginRequest {
     private final boolean otherSwitches;
 
     LoginRequest(Map<String, String> startup) {
+        this.startup = startup;
         parameters = new LinkedHashMap<>(startup);
         replication = startup.getOrDefault(REPLICATION, "off").toLowerCase(Locale.ROOT);
         parameters.remove(REPLICATION);
@@ -70,6 +72,12 @@ final class LoginRequest {
         boolean unreadable = otherSwitches && switches.contains(READ + "=");
         read = unreadable ? "" : settings.getOrDefault(READ, "writer").toLowerCase(Locale.ROOT);
         settings.remove(READ);
+    }
+
+    LoginRequest withDatabase(String name) {
+        Map<String, String> changed = new LinkedHashMap<>(startup);
+        changed.put("database", name);
+        return new LoginRequest(changed);
     }
 
     String user() {

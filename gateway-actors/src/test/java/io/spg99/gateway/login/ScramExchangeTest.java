@@ -90,8 +90,7 @@ class ScramExchangeTest {
     @Test
     void givenMalformedMessages_then08P01() {
         assertFails("08P01", exchange("x"), "PLAIN", CLIENT_FIRST, "");
-        for (String first :
-                new String[] {"", "n", "n,,", "n,a=other,n=,r=x", "n,,m=ext,n=,r=x", "n,,n=,r=", "x,,n=,r=a"}) {
+        for (String first : new String[] {"", "n", "n,,", "n,,n=,r=", "x,,n=,r=a"}) {
             assertFails("08P01", exchange("x"), ScramExchange.SCRAM, first, "");
         }
         for (String last : new String[] {

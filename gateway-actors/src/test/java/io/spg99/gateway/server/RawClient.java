@@ -134,17 +134,22 @@ final class RawClient implements AutoCloseable {
         startTls().startup(3 << 16, Map.of("user", user, "database", database));
         message();
         sendSasl("SCRAM-SHA-256\0", "n,,n=,r=abc");
-        String challenge = message().substring(5);
+        sendProof(password, "n=,r=abc", message().substring(5), "c=biws,%s");
+    }
+
+    /** @param withoutProof the beginning of SCRAM's last message, with %s in place of the attribute that has the nonce */
+    void sendProof(String password, String clientFirstBare, String challenge, String withoutProof) throws Exception {
         String[] fields = challenge.split(",", 3);
         byte[] salted = SALTED.computeIfAbsent(
                 password + fields[1] + fields[2], same -> salted(password, fields[1], fields[2]));
         byte[] key = hmac(salted, "Client Key");
-        byte[] signature = hmac(
-                MessageDigest.getInstance("SHA-256").digest(key), "n=,r=abc," + challenge + ",c=biws," + fields[0]);
+        String last = withoutProof.replace("%s", fields[0]);
+        byte[] signature =
+                hmac(MessageDigest.getInstance("SHA-256").digest(key), clientFirstBare + "," + challenge + "," + last);
         for (int i = 0; i < key.length; i++) {
             key[i] ^= signature[i];
         }
-        sendSasl("", "c=biws," + fields[0] + ",p=" + Base64.getEncoder().encodeToString(key));
+        sendSasl("", last + ",p=" + Base64.getEncoder().encodeToString(key));
     }
 
     private static byte[] salted(String password, String salt, String iterations) {
@@ -189,7 +194,7 @@ final class RawClient implements AutoCloseable {
     }
 
     /** An initial response names the mechanism and the length of its data. */
-    private void sendSasl(String mechanism, String data) throws IOException {
+    void sendSasl(String mechanism, String data) throws IOException {
         boolean initial = !mechanism.isEmpty();
         byte[] bytes = data.getBytes(StandardCharsets.UTF_8);
         out.writeByte('p');

@@ -22,6 +22,9 @@ final class TestPostgres {
     static final String USER = "tnt_test";
     static final String DATABASE = "app";
 
+    /** A role of this name logs in with SCRAM, with or without TLS. */
+    static final String WITH_PASSWORD = "with_password";
+
     private final TestServers servers = TestServers.shared();
     private final GatewayCertificates certificates;
     private final String owner;
@@ -132,8 +135,9 @@ final class TestPostgres {
                 """.formatted(libraries));
         Files.writeString(data.resolve("pg_hba.conf"), """
                 hostnossl all postgres,%s 127.0.0.1/32 trust
+                host all %s 127.0.0.1/32 scram-sha-256
                 hostssl all all all cert map=gateway
-                """.formatted(USER));
+                """.formatted(USER, WITH_PASSWORD));
         Files.writeString(data.resolve("pg_ident.conf"), "gateway spg99-gateway all\n");
     }
 

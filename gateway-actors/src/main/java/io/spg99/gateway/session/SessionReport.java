@@ -21,10 +21,14 @@ public final class SessionReport {
     /** The tenant's own limit may be a matter of microseconds. */
     private static final String WITHOUT_LIMIT = "SET LOCAL statement_timeout = 0;";
 
-    /** The question to a backend that tracks everything else. One row for each thing: its kind, a name, a value. */
+    /**
+     * The question to a backend that tracks everything else. One row for each thing: its kind, a name, a value. The
+     * questions run with the client's rights and search_path, so they name the schema of each function and operator.
+     */
     private static final String TEMPORARY = WITHOUT_LIMIT + """
             SELECT 't', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_depend \
-            WHERE refclassid = 2615 AND refobjid = pg_catalog.pg_my_temp_schema())""";
+            WHERE refclassid OPERATOR(pg_catalog.=) '2615' \
+            AND refobjid OPERATOR(pg_catalog.=) pg_catalog.pg_my_temp_schema())""";
 
     /**
      * Names and values are in hexadecimal UTF-8, so nothing depends on the client's encoding. PostgreSQL has the text
@@ -37,20 +41,22 @@ public final class SessionReport {
             pg_catalog.encode(pg_catalog.convert_to(name, 'UTF8'), 'hex'), \
             CASE WHEN fits THEN pg_catalog.encode(pg_catalog.convert_to(statement, 'UTF8'), 'hex') ELSE '' END \
             FROM (SELECT name, statement, pg_catalog.sum(pg_catalog.octet_length(statement)) \
-            OVER (ROWS UNBOUNDED PRECEDING) <= 1048576 AS fits \
+            OVER (ROWS UNBOUNDED PRECEDING) OPERATOR(pg_catalog.<=) 1048576 AS fits \
             FROM pg_catalog.pg_prepared_statements WHERE from_sql) s""";
 
     /** A transaction's own settings are no session's. */
     private static final String ALL = HELD + """
              UNION ALL SELECT 's', pg_catalog.encode(pg_catalog.convert_to(name, 'UTF8'), 'hex'), \
             pg_catalog.encode(pg_catalog.convert_to(setting, 'UTF8'), 'hex') \
-            FROM pg_catalog.pg_settings WHERE source = 'session' \
-            AND name NOT IN ('transaction_isolation', 'transaction_read_only', 'transaction_deferrable') \
+            FROM pg_catalog.pg_settings WHERE source OPERATOR(pg_catalog.=) 'session' \
+            AND name OPERATOR(pg_catalog.<>) \
+            ALL ('{transaction_isolation,transaction_read_only,transaction_deferrable}') \
             UNION ALL SELECT 's', '726f6c65', pg_catalog.encode(pg_catalog.convert_to(r, 'UTF8'), 'hex') \
-            FROM pg_catalog.current_setting('role') r WHERE r <> 'none' \
+            FROM pg_catalog.current_setting('role') r WHERE r OPERATOR(pg_catalog.<>) 'none' \
             UNION ALL SELECT 'c', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_cursors WHERE is_holdable) \
             UNION ALL SELECT 'a', '', '' WHERE EXISTS (SELECT FROM pg_catalog.pg_locks \
-            WHERE locktype = 'advisory' AND pid = pg_catalog.pg_backend_pid())""";
+            WHERE locktype OPERATOR(pg_catalog.=) 'advisory' \
+            AND pid OPERATOR(pg_catalog.=) pg_catalog.pg_backend_pid())""";
 
     private final Map<String, String> settings = new HashMap<>();
     private final List<String> channels = new ArrayList<>();
@@ -83,7 +89,7 @@ public final class SessionReport {
                                 + " pg_catalog.encode(pg_catalog.convert_to("
                                 + "pg_catalog.current_setting(n, true), 'UTF8'), 'hex')"
                                 + " FROM pg_catalog.unnest(ARRAY[",
-                        "]) n WHERE pg_catalog.current_setting(n, true) <> ''"));
+                        "]) n WHERE pg_catalog.current_setting(n, true) OPERATOR(pg_catalog.<>) ''"));
     }
 
     /** The answer. */

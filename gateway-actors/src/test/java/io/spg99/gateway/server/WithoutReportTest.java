@@ -98,6 +98,33 @@ class WithoutReportTest {
     }
 
     @Test
+    void givenOperatorsOfARoleOnTheSearchPath_thenTheGatewaysQueriesCallNone() throws Exception {
+        try (Connection client = gateway.connect()) {
+            execute(client, """
+                    CREATE SCHEMA own;
+                    CREATE SEQUENCE own.calls;
+                    DO $$ DECLARE types text[]; operator text; BEGIN
+                        FOREACH types SLICE 1 IN ARRAY '{{oid,oid},{oid,int},{int,int},{int8,int},{text,text}}'::text[] LOOP
+                            EXECUTE format('CREATE FUNCTION own.test(%s, %s) RETURNS bool RETURN nextval(''own.calls'') > 0',
+                                           VARIADIC types);
+                            FOREACH operator IN ARRAY '{=,<>,<=}'::text[] LOOP
+                                EXECUTE format('CREATE OPERATOR own.%s (FUNCTION = own.test, LEFTARG = %s, RIGHTARG = %s)',
+                                               operator, types[1], types[2]);
+                            END LOOP;
+                        END LOOP;
+                    END $$""");
+            execute(client, "SET search_path = own, pg_catalog");
+            execute(client, "SET my.own = 'x'");
+            execute(client, "PREPARE one AS SELECT 1");
+            execute(client, "CREATE TEMP TABLE passing (a int)");
+            query(client, "SELECT pg_advisory_lock(1)");
+
+            assertEquals("f", query(client, "SELECT is_called FROM own.calls"));
+            assertEquals(0, gateway.metric("spg99_session_pinned_total{reason=\"not_understood\"}"));
+        }
+    }
+
+    @Test
     void givenSettings_thenEachClientHasItsOwn() throws Exception {
         try (Connection client = gateway.connect();
                 Connection other = gateway.connect()) {

@@ -66,6 +66,10 @@ class DatabasesBySqlIT {
         return DriverManager.getConnection(dev.jdbcUrl(database) + parameters, user, password);
     }
 
+    private Connection connectAs(String role, String database) throws SQLException {
+        return connect(database, "", role + "." + tenant.user(), "secret-1");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"simple", "extended&prepareThreshold=-1"})
     void givenEitherProtocol_whenANameIsCreatedAndDroppedTwice_thenEachDatabaseIsNewAndThenGone(String mode)
@@ -199,6 +203,39 @@ class DatabasesBySqlIT {
             assertThrows(SQLException.class, () -> execute(forced, "SELECT 1"));
             assertEquals("app" + STANDARD, tenant.query("app", NAMES));
         }
+    }
+
+    @Test
+    void givenARoleThatOwnsADatabase_thenItEndsOnlyTheSessionsOfRolesWhosePrivilegesItHas() throws SQLException {
+        tenant.execute(
+                "postgres",
+                "CREATE USER worker PASSWORD 'secret-1'",
+                "CREATE USER other PASSWORD 'secret-1'",
+                "CREATE USER boss CREATEDB PASSWORD 'secret-1' IN ROLE worker",
+                "CREATE DATABASE boss OWNER boss");
+        String terminate = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'boss'";
+        String drop = "DROP DATABASE boss WITH (FORCE)";
+        try (Connection boss = connectAs("boss", "postgres");
+                Connection own = connectAs("boss", "");
+                Connection worker = connectAs("worker", "boss")) {
+            for (boolean isTenant : List.of(true, false)) {
+                try (Connection foreign = isTenant ? tenant.connect("boss") : connectAs("other", "boss")) {
+                    assertFails("42501", boss, terminate);
+                    assertFails("42501", boss, drop);
+                    assertEquals(1, FirstColumn.number(foreign, "SELECT 1"));
+                }
+            }
+            assertEquals("boss", FirstColumn.text(own, "SELECT current_database()"));
+
+            execute(boss, terminate);
+            assertThrows(SQLException.class, () -> execute(own, "SELECT 1"));
+            assertThrows(SQLException.class, () -> execute(worker, "SELECT 1"));
+            try (Connection again = connectAs("worker", "boss")) {
+                execute(boss, drop);
+                assertThrows(SQLException.class, () -> execute(again, "SELECT 1"));
+            }
+        }
+        assertEquals("postgres", tenant.query("", "SELECT current_database()"));
     }
 
     @Test

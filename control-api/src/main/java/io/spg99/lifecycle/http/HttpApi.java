@@ -83,7 +83,8 @@ public final class HttpApi {
                 () -> services.nodes().all().size() == 1,
                 settings::initialValue,
                 KeptLimit.from(config),
-                settings.requestTimeout()));
+                settings.requestTimeout(),
+                new Gateways(sql.system(), services.nodes())));
     }
 
     /** Those that {@code openapi.json} describes. */

@@ -50,7 +50,12 @@ final class ChangeDatabase {
                 services.sharing()
                         .run(caller, found, statement)
                         .thenApply(done -> Applied.of(found.row().shown()));
-            case Change.Disconnect disconnect -> disconnect(found);
+            case Change.Disconnect disconnect ->
+                OtherSessions.restricted(caller)
+                        .map(role -> services.otherSessions()
+                                .endAll(role, found.row().spec())
+                                .thenApply(done -> Applied.of(found.row().shown())))
+                        .orElseGet(() -> disconnect(found));
         });
     }
 

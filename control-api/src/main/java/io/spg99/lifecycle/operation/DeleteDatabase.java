@@ -137,13 +137,22 @@ final class DeleteDatabase {
         return catalog.repeatedDeletions()
                 .beforeDrop(session.requestId(), id)
                 .thenCompose(meant -> meant.equals(id)
-                        ? drop(row, force)
+                        ? requireMayEndSessions(session, row, force)
+                                .thenCompose(allowed -> drop(row, force))
                                 .thenCompose(applied -> services.sharing()
                                         .dropped(session, id)
                                         .thenCompose(noted -> services.awaitDeleted(row.spec()))
                                         .thenCompose(gone -> services.seenByAllGateways())
                                         .thenApply(seen -> Optional.of(applied)))
                         : completedStage(Optional.empty()));
+    }
+
+    private CompletionStage<?> requireMayEndSessions(Caller.Session session, DatabaseRow row, boolean force) {
+        if (session.isTenant() || SessionRules.isBeingDeleted(row)) {
+            return completedStage(true);
+        }
+        OtherSessions others = services.otherSessions();
+        return force ? others.requireMayEnd(session, row.spec()) : others.requireUnusedByOthers(session, row.spec());
     }
 
     private CompletionStage<Applied> drop(DatabaseRow row, boolean force) {

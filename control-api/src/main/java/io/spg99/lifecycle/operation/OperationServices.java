@@ -49,7 +49,8 @@ public record OperationServices(
         BooleanSupplier onlyNode,
         Function<DatabaseSetting, String> initialValue,
         KeptLimit keptLimit,
-        Duration requestTimeout) {
+        Duration requestTimeout,
+        DatabaseClients clients) {
 
     /** PostgreSQL waits as long for the other sessions of a database to end. */
     static final Duration CLIENTS_LIMIT = Duration.ofSeconds(5);
@@ -65,6 +66,41 @@ public record OperationServices(
 
     /** A statement in another database waits for a wake and for locks, each of which has a shorter limit. */
     private static final int STATEMENT_LIMIT_MINUTES = 3;
+
+    /** @deprecated Without the clients, only the tenant's user can drop or rename a database by SQL. */
+    @Deprecated
+    public OperationServices(
+            Catalog catalog,
+            Databases databases,
+            Histories histories,
+            Secrets secrets,
+            Placement placement,
+            OwnerSessions ownerSessions,
+            RoleServers roleServers,
+            Function<Format, List<String>> membersWithout,
+            BooleanSupplier onlyNode,
+            Function<DatabaseSetting, String> initialValue,
+            KeptLimit keptLimit,
+            Duration requestTimeout) {
+        this(
+                catalog,
+                databases,
+                histories,
+                secrets,
+                placement,
+                ownerSessions,
+                roleServers,
+                membersWithout,
+                onlyNode,
+                initialValue,
+                keptLimit,
+                requestTimeout,
+                DatabaseClients.UNKNOWN);
+    }
+
+    OtherSessions otherSessions() {
+        return new OtherSessions(this);
+    }
 
     Targets targets() {
         return new Targets(catalog);

@@ -43,7 +43,9 @@ record RenameDatabase(OperationServices services, String to) {
                             if (taken.isPresent()) {
                                 throw Refused.nameTaken(to);
                             }
-                            return renameWhenUnused(database);
+                            return services.otherSessions()
+                                    .requireUnusedByOthers(caller, database.spec())
+                                    .thenCompose(unused -> renameWhenUnused(database));
                         }));
     }
 

@@ -15,8 +15,8 @@
  *
  * without line ends in between. The numbers count occasions to ask for what is not said here (ask), changed defaults, reads of currval or
  * lastval, things that nobody can be asked for, libraries loaded on demand, and calls of pg_backend_pid, if there were any.
- * The flags: session Locks, held Cursors, local Buffers, changes are Tracked (see below), and the settings eXceed their
- * limit and are left out.
+ * The flags: session Locks, held Cursors, local Buffers or a temporary schema, changes are Tracked (see below), and the
+ * settings eXceed their limit and are left out.
  *
  * The startup parameter spg99.session_kind says who uses the connection:
  *
@@ -25,7 +25,8 @@
  *   dedicated   one client. Only changed defaults matter to the Gateway.
  *   (absent)    an older Gateway, which asks for statements and channels, and does not carry sequence values.
  *
- * A shared backend also reports its login; session_login.h describes that.
+ * A shared backend also reports its login; session_login.h describes that. session_signals.h describes how a backend
+ * asks the Gateway about the process ID of a client.
  *
  * A backend that is lent to another client is made to forget such names by spg99.forget = 'my.foo,my.bar', when they are reset.
  *
@@ -43,6 +44,7 @@
 #include "session_login.h"
 #include "session_replica.h"
 #include "session_sequences.h"
+#include "session_signals.h"
 #include "session_statements.h"
 #include "session_tables.h"
 #include "session_text.h"
@@ -352,6 +354,7 @@ decide(void)
     if (locks == NULL || portals == NULL)
         return;
     mode = WATCHED;
+    signals_possible = true;
     dedicated = is_set_to(KIND, "dedicated");
     /* A server that was built with assertions would stop at the states that session_sequences.h gives to entries. */
     tracked = is_set_to(KIND, "shared") && is_set_to("debug_assertions", "off");
@@ -375,6 +378,17 @@ holds_slot(void)
     return false;
 }
 
+/* A backend keeps this schema until it ends, also after DISCARD ALL. */
+static bool
+has_temporary_schema(void)
+{
+    Oid schema;
+    Oid toast_schema;
+
+    GetTempNamespaceState(&schema, &toast_schema);
+    return schema != 0;
+}
+
 static bool
 has_news(void)
 {
@@ -384,7 +398,7 @@ has_news(void)
     slot_created = false;
     now.locks = hash_get_num_entries(locks) > 0;
     now.cursors = hash_get_num_entries(portals) > 0;
-    now.buffers = NLocBuffer > 0;
+    now.buffers = NLocBuffer > 0 || has_temporary_schema();
     return touched || memcmp(&now, &told, sizeof(now)) != 0;
 }
 
@@ -534,16 +548,9 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
         else if (object == F_PG_BACKEND_PID && !dedicated && pg_trigger_depth(NULL) == 0)
             now.pids++;
     }
-    else if (access == OAT_POST_CREATE || access == OAT_DROP)
-    {
-        Oid schema;
-        Oid toast_schema;
-
-        /* Perhaps the first of the temporary objects, or the last. */
-        GetTempNamespaceState(&schema, &toast_schema);
-        if (schema != 0)
-            now.asks++;
-    }
+    /* This may be the first of the temporary objects, or the last. */
+    else if ((access == OAT_POST_CREATE || access == OAT_DROP) && has_temporary_schema())
+        now.asks++;
 }
 
 /* Only an older Gateway uses these values. They are this session's, so they say nothing about another role. */
@@ -707,6 +714,7 @@ _PG_init(void)
         }
         return;
     }
+    install_signals();
     next_methods = PqCommMethods;
     methods = *next_methods;
     methods.putmessage = session_putmessage;

@@ -211,6 +211,7 @@ extern void pg_usleep(long microseconds);
 extern volatile uint32_t InterruptHoldoffCount;
 extern volatile uint32_t CritSectionCount;
 extern int NBuffers;
+extern int MaxBackends;
 extern Oid MyDatabaseId;
 extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
@@ -226,6 +227,8 @@ extern Oid GetUserId(void);
 extern Oid GetSessionUserId(void);
 extern Oid GetAuthenticatedUserId(void);
 extern bool superuser(void);
+extern bool superuser_arg(Oid role);
+extern bool pg_strong_random(void *bytes, size_t length);
 extern void ProcessInterrupts(void);
 extern void GetUserIdAndSecContext(Oid *user, int *context);
 extern void SetUserIdAndSecContext(Oid user, int context);
@@ -1865,6 +1868,7 @@ extern PGPROC *MyProc;
 extern Latch *MyLatch;
 extern bool autovacuum_start_daemon; /* the setting "autovacuum" */
 extern void SetLatch(Latch *latch);
+extern PGPROC *BackendPidGetProc(int pid);
 extern void TerminateOtherDBBackends(Oid database);
 extern bool CountOtherDBBackends(Oid database, int *backends, int *prepared);
 
@@ -1877,11 +1881,15 @@ extern bool CountOtherDBBackends(Oid database, int *backends, int *prepared);
 #define AccessExclusiveLock 8
 
 typedef int LOCKMODE;
+typedef void (*shmem_request_hook_type)(void);
 typedef void (*shmem_startup_hook_type)(void);
 
+extern shmem_request_hook_type shmem_request_hook;
 extern shmem_startup_hook_type shmem_startup_hook;
 extern int NLocBuffer;
 extern void on_proc_exit(void (*callback)(int code, Datum argument), Datum argument);
+extern void proc_exit(int code) __attribute__((noreturn));
+extern void RequestAddinShmemSpace(size_t size);
 extern void *ShmemInitStruct(const char *name, size_t size, bool *found);
 extern void LockRelationOid(Oid relation, LOCKMODE mode);
 extern bool CheckRelationOidLockedByMe(Oid relation, LOCKMODE mode, bool or_stronger);
@@ -1891,6 +1899,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 
 #define FirstNormalObjectId 16384
 #define BOOTSTRAP_SUPERUSERID 10
+#define ROLE_PG_SIGNAL_BACKEND 4200
 #define ROLE_PG_CREATE_SUBSCRIPTION 6304
 #define DatabaseRelationId 1262
 #define Anum_pg_database_datdba 3
@@ -1922,6 +1931,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_SET_CONFIG 2078
 #define F_PG_TERMINATE_BACKEND 2096
 #define F_PG_DATABASE_SIZE_NAME 2168
+#define F_PG_CANCEL_BACKEND 2171
 #define F_HAS_DATABASE_PRIVILEGE_NAME_TEXT_TEXT 2250
 #define F_HAS_DATABASE_PRIVILEGE_NAME_OID_TEXT 2251
 #define F_HAS_DATABASE_PRIVILEGE_OID_TEXT_TEXT 2252

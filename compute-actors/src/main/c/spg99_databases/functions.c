@@ -1,6 +1,6 @@
 /* Lets the built-in functions that tools apply to the rows of pg_database accept a sibling. None of them wakes it. */
 #include "databases.h"
-#include "../spg99_builtins.h"
+#include "spg99_builtins.h"
 
 typedef struct Function Function;
 

@@ -1,6 +1,6 @@
 /* Checks the SQL functions that change slots. */
 #include "slots.h"
-#include "../spg99_builtins.h"
+#include "spg99_builtins.h"
 
 typedef Datum (*Wrapper)(FunctionCallInfo call, PGFunction original);
 

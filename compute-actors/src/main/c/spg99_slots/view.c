@@ -5,7 +5,7 @@
  * take an inactive slot for a forgotten one. The process that is shown is the postmaster, which SQL cannot signal.
  */
 #include "slots.h"
-#include "../spg99_builtins.h"
+#include "spg99_builtins.h"
 
 /* The columns of pg_get_replication_slots(). */
 #define COLUMNS 19

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 /**
  * Takes the cancel requests for one Gateway's sessions that reached another Gateway. Owned by the Gateway's server; it has
  * no state, so it may be restarted. A process id names the Gateway by its tag: the Gateway that was reached asks the
- * Receptionist who has it. Two Gateways may have the same tag; both are asked, and the whole key decides.
+ * Receptionist who has it. Several Gateways may have the same tag; all are asked, and the whole key decides.
  *
  * <pre>
  * Cancel -- handed to the sessions; Outcome when it was delivered to a backend, or there is no such session
@@ -61,8 +61,15 @@ public final class CancelRelay {
 
     /** @param tag of this Gateway */
     public static Behavior<Command> create(int tag, Sessions sessions) {
+        return create(List.of(tag), sessions);
+    }
+
+    /** @param tags those of all process IDs that this Gateway's sessions can have */
+    public static Behavior<Command> create(List<Integer> tags, Sessions sessions) {
         return Behaviors.setup(context -> {
-            context.getSystem().receptionist().tell(Receptionist.register(key(tag), context.getSelf()));
+            for (int tag : tags) {
+                context.getSystem().receptionist().tell(Receptionist.register(key(tag), context.getSelf()));
+            }
             return Behaviors.receiveMessage(command -> onCommand(context, sessions, command));
         });
     }

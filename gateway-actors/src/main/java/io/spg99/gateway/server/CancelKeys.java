@@ -1,22 +1,29 @@
 package io.spg99.gateway.server;
 
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 
 /**
- * The keys given to clients for cancel requests. They are the Gateway's own: a backend's key never leaves it. The upper bits of
- * a process id are the Gateway's tag, so that any Gateway of the cluster knows whom to ask; all other bits are random.
+ * The keys that clients get at their login. The secret is always the Gateway's own, so a backend's never leaves it.
+ *
+ * <p>A client in session mode gets the process ID of its backend. Any other gets an ID that no process can have. The upper
+ * bits of that ID are the Gateway's tag, so that any Gateway of the cluster knows whom to ask. The others are random.
  */
 final class CancelKeys {
 
-    /** Of a process id: enough for half a million sessions. The 12 bits of the tag and a sign of zero are left. */
+    /** This is enough for half a million sessions. */
     private static final int NUMBER_BITS = 19;
 
-    private static final int TAG_BITS = 31 - NUMBER_BITS;
+    /** Linux gives out process IDs below 2^22. {@code session_signals.h} has the same range. */
+    private static final int FIRST_TAG = tag(1 << 22);
 
-    /** @param processId positive, unique among the sessions of this Gateway */
+    /** From 2^30 on, a process ID stands for another database in {@code pg_stat_activity}. */
+    private static final int END_OF_TAGS = tag(1 << 30);
+
     record Key(int processId, int secret) {
         @Override
         public String toString() {
@@ -24,46 +31,70 @@ final class CancelKeys {
         }
     }
 
-    private record Entry(Key key, ClientSession session) {}
-
     private final SecureRandom random;
     private final int tag;
-    private final Map<Integer, Entry> entries = new ConcurrentHashMap<>();
+
+    /** Backends on different machines can have the same process ID, so only the whole key is unique. */
+    private final Map<Key, ClientSession> byKey = new ConcurrentHashMap<>();
+
+    /** The sessions whose process ID is this Gateway's own. */
+    private final Map<Integer, ClientSession> byId = new ConcurrentHashMap<>();
 
     CancelKeys(SecureRandom random) {
         this.random = random;
-        tag = random.nextInt(1 << TAG_BITS);
+        tag = random.nextInt(FIRST_TAG, END_OF_TAGS);
     }
 
-    /** Of this Gateway; another one may have the same. */
+    /** Returns this Gateway's tag. Another one may have the same. */
     int tag() {
         return tag;
     }
 
-    /** Of the Gateway that gave out the process id; of none if that is negative. */
+    /** Returns the upper bits of a process ID. No Gateway has those of a negative one. */
     static int tag(int processId) {
         return processId >>> NUMBER_BITS;
     }
 
+    /** The process ID of a backend names no Gateway, so every Gateway also takes the cancel requests with its tags. */
+    List<Integer> tagsOfCancelRequests() {
+        return IntStream.concat(IntStream.of(tag), IntStream.range(0, FIRST_TAG))
+                .boxed()
+                .toList();
+    }
+
+    /** Gives the session a process ID of this Gateway. */
     Key register(ClientSession session) {
         while (true) {
-            Key key = new Key(tag << NUMBER_BITS | random.nextInt(1, 1 << NUMBER_BITS), random.nextInt());
-            if (entries.putIfAbsent(key.processId(), new Entry(key, session)) == null) {
+            int processId = tag << NUMBER_BITS | random.nextInt(1, 1 << NUMBER_BITS);
+            if (byId.putIfAbsent(processId, session) == null) {
+                return register(session, processId);
+            }
+        }
+    }
+
+    Key register(ClientSession session, int processId) {
+        while (true) {
+            Key key = new Key(processId, random.nextInt());
+            if (byKey.putIfAbsent(key, session) == null) {
                 return key;
             }
         }
     }
 
     void remove(Key key) {
-        entries.remove(key.processId());
+        ClientSession session = byKey.remove(key);
+        if (session != null) {
+            byId.remove(key.processId(), session);
+        }
     }
 
-    /**
-     * Empty if there is no such session or the secret is not its own; which of both is not told. Numbers are compared at
-     * once, not byte by byte: the time says nothing of how much of it was right.
-     */
+    /** The result does not tell a wrong secret from an unknown process ID. */
     Optional<ClientSession> find(int processId, int secret) {
-        Entry entry = entries.get(processId);
-        return entry != null && entry.key().secret() == secret ? Optional.of(entry.session()) : Optional.empty();
+        return Optional.ofNullable(byKey.get(new Key(processId, secret)));
+    }
+
+    /** The caller must check the rights, because no secret does. */
+    Optional<ClientSession> withId(int processId) {
+        return Optional.ofNullable(byId.get(processId));
     }
 }

@@ -36,6 +36,10 @@ final class ClientOutput {
         });
     }
 
+    void sendKey(CancelKeys.Key key) {
+        connection.send(out -> ServerMessages.backendKeyData(out, key.processId(), key.secret()));
+    }
+
     /** Completes the login of a dedicated session with its backend's own answer. */
     void completeLogin(ServerConnection dedicated, long waitedNanos) {
         markLoginCompleted(waitedNanos);

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.Step;
+import io.spg99.gateway.wire.Protocol;
 import io.spg99.gateway.wire.SkippedRequest;
 import io.spg99.gateway.wire.SqlError;
 import java.util.List;
@@ -286,6 +287,12 @@ final class ClientRelay implements ServerConnection.Receiver {
 
     @Override
     public void notified(ByteBuf notifications) {
+        int at = notifications.readerIndex();
+        while (at < notifications.writerIndex()) {
+            int sender = at + Protocol.HEADER_BYTES;
+            notifications.setInt(sender, state.shownSender(notifications.getInt(sender)));
+            at += 1 + notifications.getInt(at + 1);
+        }
         countSent(notifications);
         client.writeAndFlush(notifications);
         pauseIfUnread();

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.server.SessionState.Phase;
 import io.spg99.gateway.session.CarriedSession;
@@ -74,7 +75,7 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private final SessionStatus status;
     private final ClientRelay relay;
 
-    private Optional<CancelKeys.Key> key;
+    private Optional<CancelKeys.Key> key = Optional.empty();
 
     /** The server connection that is being restored was last used by another session. */
     private boolean afterAnother;
@@ -129,10 +130,19 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         status = new SessionStatus(
                 connection, role, parameters, dedicated, carried, state, input, output, protocol, listen);
         relay = new ClientRelay(connection, pool, state, status, input, output, protocol, this);
-        key = Optional.of(gateway.cancelKeys().register(this));
+        // The API needs a key before there is a backend, so that it can cancel the wait.
+        if (!dedicated || connection.fromApi) {
+            useKey(gateway.cancelKeys().register(this));
+        }
     }
 
-    /** The key that the client sends to cancel its query; empty once the session has ended. */
+    private CancelKeys.Key useKey(CancelKeys.Key given) {
+        key = Optional.of(given);
+        state.setProcessId(given.processId());
+        return given;
+    }
+
+    /** The key that the client sends to cancel its query. A dedicated session gets it together with its backend. */
     Optional<CancelKeys.Key> key() {
         return key;
     }
@@ -311,6 +321,10 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
         if (dedicated) {
             state.become(Phase.ACTIVE);
             protocol.answers().loggedIn();
+            if (key.isEmpty()) {
+                int backend = server.key().processId();
+                output.sendKey(useKey(gateway.cancelKeys().register(this, backend)));
+            }
             output.completeLogin(server, state.waitedNanos());
             return;
         }
@@ -563,6 +577,47 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
             relay.refuseQueued(CANCELED_STATEMENT);
         }
         done.complete(Done.getInstance());
+    }
+
+    /** Handles a call of pg_cancel_backend or pg_terminate_backend with this session's ID. Any thread may call it. */
+    CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
+        return CompletableFuture.completedStage(signal).thenComposeAsync(this::onSignal, pool.loop());
+    }
+
+    private CompletionStage<SignalRelay.Outcome> onSignal(SignalRelay.Signal signal) {
+        if (state.is(Phase.JOINING)
+                || state.is(Phase.CLOSED)
+                || !pool.admin().context().databaseId().equals(signal.databaseId())) {
+            return CompletableFuture.completedStage(SignalRelay.Outcome.NOT_FOUND);
+        }
+        return switch (signal.action()) {
+            case FIND -> CompletableFuture.completedStage(found(0));
+            case CANCEL -> cancel().thenApplyAsync(delivered -> found(0), pool.loop());
+            case TERMINATE -> CompletableFuture.completedStage(found(terminateFrom(signal.server())));
+        };
+    }
+
+    /** The owner's name always means the tenant, but the name of another role may have passed to a new one. */
+    private SignalRelay.Outcome found(int backend) {
+        ClientRole role = status.role();
+        return new SignalRelay.Outcome(
+                true, role.name(), role.isOwner() ? 0 : login.roleId().orElse(0), backend);
+    }
+
+    /**
+     * Unlike a cancel request, PostgreSQL's signal also ends a function that handles all errors. So the caller sends it
+     * if it can. The pin keeps the backend from other clients meanwhile, and makes the session end with it.
+     *
+     * @return the backend that the caller must terminate, or 0 if the session has ended here
+     */
+    private int terminateFrom(String callersServer) {
+        ServerConnection server = state.server();
+        if (state.is(Phase.ACTIVE) && server != null && server.serverId().equals(callersServer)) {
+            carried.keep(PinReason.HIDDEN);
+            return server.key().processId();
+        }
+        terminate();
+        return 0;
     }
 
     // ---- losing the server connection

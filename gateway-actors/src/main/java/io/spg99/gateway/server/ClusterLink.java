@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.cancel.CancelRelay;
+import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.client.ClientService;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.GatewayRegistry;
@@ -22,6 +23,7 @@ import org.apache.pekko.actor.typed.Props;
  * @param tenants  who may log in
  * @param registry holds the leases
  * @param cancels  takes cancel requests that reached other Gateways
+ * @param signals  takes the signals that SQL at other Gateways sends to this one's clients
  * @param clients  answers the API's questions about this Gateway's clients
  * @param reload   looks for other certificates, again and again
  */
@@ -30,6 +32,7 @@ record ClusterLink(
         TenantDirectory tenants,
         ActorRef<GatewayRegistry.Command> registry,
         ActorRef<CancelRelay.Command> cancels,
+        ActorRef<SignalRelay.Command> signals,
         ActorRef<ClientService.Command> clients,
         Cancellable reload) {
 
@@ -47,8 +50,12 @@ record ClusterLink(
                 system.systemActorOf(
                         GatewayRegistry.create(leases, databases, metrics), leases.gateway(), Props.empty()),
                 system.systemActorOf(
-                        CancelRelay.create(gateway.cancelKeys().tag(), gateway::cancelHere),
+                        CancelRelay.create(gateway.cancelKeys().tagsOfCancelRequests(), gateway::cancelHere),
                         leases.gateway() + "-cancels",
+                        Props.empty()),
+                system.systemActorOf(
+                        SignalRelay.create(gateway.cancelKeys().tag(), gateway::signalHere),
+                        leases.gateway() + "-signals",
                         Props.empty()),
                 system.systemActorOf(
                         ClientService.create(new GatewayClients(gateway)),
@@ -74,6 +81,7 @@ record ClusterLink(
     void close() {
         reload.cancel();
         cancels.tell(CancelRelay.Stop.INSTANCE);
+        signals.tell(SignalRelay.Stop.INSTANCE);
         clients.tell(ClientService.Stop.INSTANCE);
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.gateway.server;
 
 import io.spg99.gateway.cancel.CancelRelay;
+import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.login.TenantDirectory;
 import io.spg99.gateway.wire.SqlError;
@@ -81,6 +82,10 @@ final class ClusterLinks implements TenantDirectory {
     /** Cancels what a session of another Gateway does; false if none has this key. */
     CompletionStage<Boolean> cancel(int processId, int secret) {
         return ask(link -> CancelRelay.forward(link.system(), CancelKeys.tag(processId), processId, secret));
+    }
+
+    CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
+        return ask(link -> SignalRelay.forward(link.system(), CancelKeys.tag(signal.processId()), signal));
     }
 
     private <T> CompletionStage<T> ask(Function<ClusterLink, CompletionStage<T>> question) {

@@ -4,6 +4,7 @@ import io.netty.channel.ChannelFactory;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.unix.DomainSocketChannel;
+import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.login.ApiMark;
 import io.spg99.gateway.login.LoginBackoff;
@@ -77,5 +78,18 @@ record GatewayContext(
     CompletionStage<Boolean> cancel(int processId, int secret) {
         boolean here = processId < 0 || cancelKeys.find(processId, secret).isPresent();
         return here ? cancelHere(processId, secret) : cluster.cancel(processId, secret);
+    }
+
+    CompletionStage<SignalRelay.Outcome> signalHere(SignalRelay.Signal signal) {
+        return cancelKeys
+                .withId(signal.processId())
+                .map(session -> session.signal(signal))
+                .orElseGet(() -> CompletableFuture.completedFuture(SignalRelay.Outcome.NOT_FOUND));
+    }
+
+    /** Delivers the signal at whichever Gateway has the session. */
+    CompletionStage<SignalRelay.Outcome> signal(SignalRelay.Signal signal) {
+        return signalHere(signal)
+                .thenCompose(here -> here.found() ? CompletableFuture.completedFuture(here) : cluster.signal(signal));
     }
 }

@@ -155,6 +155,7 @@ final class ServerConnection implements BackendConnection.Listener {
             all.put(LoginReport.WANTED, "on");
         }
         all.put(BackendReport.KIND, owner == null ? "shared" : "dedicated");
+        all.put(SignalQuestion.WANTED, "on");
         server.backend = ahead
                 ? BackendConnection.connectAhead(pool.gateway(), lease, all, pool.loop(), server)
                 : BackendConnection.connect(pool.gateway(), lease, all, pool.loop(), server);
@@ -179,6 +180,12 @@ final class ServerConnection implements BackendConnection.Listener {
     /** Whether it is connected to the writer of this lease. */
     boolean isAt(Lease other) {
         return generation() == other.generation() && lease().writer().equals(other.writer());
+    }
+
+    /** Identifies its PostgreSQL server among those of the database, in the same way at every Gateway. */
+    String serverId() {
+        WriterLocation writer = lease().writer();
+        return generation() + "@" + writer.host() + ":" + writer.port();
     }
 
     /** Whether it was opened ahead of a lease that has not been granted yet. */
@@ -438,6 +445,10 @@ final class ServerConnection implements BackendConnection.Listener {
         }
         if (name.equals(LoginReport.PARAMETER)) {
             login.onNews(value);
+            return false;
+        }
+        if (name.equals(SignalQuestion.PARAMETER)) {
+            SignalQuestion.answer(pool, this, value);
             return false;
         }
         if (name.equals(BackendReport.CHANGE)) {

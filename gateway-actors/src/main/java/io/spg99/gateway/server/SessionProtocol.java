@@ -178,6 +178,11 @@ final class SessionProtocol implements BackendStream.Listener {
     }
 
     @Override
+    public int shownSender(int processId) {
+        return state.shownSender(processId);
+    }
+
+    @Override
     public void statementsGone() {
         ServerConnection server = state.server();
         if (server != null && !dedicated) {

@@ -68,6 +68,9 @@ final class SessionState {
     /** The connection whose process ID the client has asked for. No other session gets it, but the pool may close it. */
     private @Nullable ServerConnection reserved;
 
+    /** The process ID that the client has got at its login. */
+    private int processId;
+
     /** When the last wait for a server connection began. A new session's first wait includes the time of joining. */
     private long waitingSinceNanos = System.nanoTime();
 
@@ -125,6 +128,18 @@ final class SessionState {
     /** Only {@link ServerConnection} calls this, so that both sides agree. */
     void setReserved(@Nullable ServerConnection connection) {
         reserved = connection;
+    }
+
+    void setProcessId(int ofLogin) {
+        processId = ofLogin;
+    }
+
+    /**
+     * Returns the process ID that a notification of this backend has for the client. Its own notifications have the ID of
+     * its login, unless it has asked for that of its backend.
+     */
+    int shownSender(int backend) {
+        return server != null && server != reserved && server.key().processId() == backend ? processId : backend;
     }
 
     void attach(ServerConnection assigned) {

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  * @param loads     libraries loaded on demand
  * @param locks     advisory locks of the session are held
  * @param cursors   cursors WITH HOLD are open
- * @param buffers   the session has memory for temporary tables: {@code temp_buffers} is fixed
+ * @param buffers   the backend has a temporary schema, and {@code temp_buffers} may be fixed
  * @param tracks    the backend sends each change of statements, channels and sequence values; see {@link #CHANGE}
  * @param exceeds   the settings exceed the library's limit and are left out
  * @param settings  what is set in it

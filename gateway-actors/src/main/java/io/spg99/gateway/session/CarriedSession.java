@@ -54,7 +54,7 @@ public final class CarriedSession {
 
     /** What its backend said when it was put up there, or was looked at last. */
     private Optional<BackendReport> seen = Optional.empty();
-    /** It has used temporary tables: how much memory they have cannot be changed any more. */
+    /** It has a temporary schema, so it does not notice that a server connection has one too. */
     private boolean buffers;
 
     /**

@@ -55,6 +55,19 @@ class CancelRelayTest {
                 .get(HANG_SECONDS, TimeUnit.SECONDS);
     }
 
+    private void assertSignalArrives() {
+        SignalRelay.Signal signal = new SignalRelay.Signal(SignalRelay.Action.TERMINATE, 1234, "db-1", "server");
+        SignalRelay.Outcome found = new SignalRelay.Outcome(true, "web", 4_000_000_000L, 77);
+        there.spawn(SignalRelay.create(
+                TAG,
+                got -> CompletableFuture.completedFuture(got.equals(signal) ? found : SignalRelay.Outcome.NOT_FOUND)));
+        Awaitility.await("the signal to find its session")
+                .until(() -> SignalRelay.forward(here.system(), TAG, signal)
+                        .toCompletableFuture()
+                        .get(HANG_SECONDS, TimeUnit.SECONDS)
+                        .equals(found));
+    }
+
     @Test
     void givenSessionOnAnotherNode_whenItsKeyComesHere_thenItIsAskedThereAndTheAnswerComesBack() throws Exception {
         List<Integer> asked = new CopyOnWriteArrayList<>();
@@ -65,6 +78,7 @@ class CancelRelayTest {
         Awaitility.await("the Gateway there to be known here").until(() -> forward(5));
         assertFalse(forward(6));
         assertEquals(List.of(1234, 1234), asked);
+        assertSignalArrives();
 
         relay.tell(CancelRelay.Stop.INSTANCE);
         there.createTestProbe().expectTerminated(relay);

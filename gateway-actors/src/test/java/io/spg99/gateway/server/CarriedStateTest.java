@@ -205,6 +205,17 @@ class CarriedStateTest extends TwoServerConnections {
     }
 
     @Test
+    void givenAnEarlierClientWithATemporarySchema_thenANewOneHasNone() throws Exception {
+        Connection earlier = connect();
+        execute(earlier, "CREATE TEMP TABLE passing (a int) ON COMMIT DROP");
+
+        for (Connection client : List.of(connect(), connect())) {
+            execute(client, "BEGIN");
+            assertEquals("0", query(client, "SELECT pg_my_temp_schema()"));
+        }
+    }
+
+    @Test
     void givenNewDefaultOfTheRole_thenLaterLoginsHaveIt_andOpenSessionsKeepTheirs() throws Exception {
         Connection before = connect();
         assertEquals("0", query(before, "SHOW lock_timeout"));

@@ -76,6 +76,11 @@ public final class BackendStream {
 
         /** Should the backend end now, between transactions: the session can go on with another one. */
         boolean outlivesBackend();
+
+        /** Returns the process ID that the client gets in a notification from this process. */
+        default int shownSender(int processId) {
+            return processId;
+        }
     }
 
     /** For a session that is not carried from one server connection to another. */
@@ -252,6 +257,7 @@ public final class BackendStream {
             case Protocol.PARAMETER_DESCRIPTION, Protocol.ROW_DESCRIPTION, Protocol.NO_DATA ->
                 responses.expectsDescription() ? Math.min(length + 1, DESCRIPTION_BYTES) : HEADER_BYTES;
             case Protocol.READY_FOR_QUERY -> HEADER_BYTES + 1;
+            case Protocol.NOTIFICATION_RESPONSE -> Math.min(length + 1, HEADER_BYTES + Integer.BYTES);
             default -> HEADER_BYTES;
         };
     }
@@ -272,6 +278,7 @@ public final class BackendStream {
                 return onError(body(buffer, index, length));
             }
             case Protocol.NOTICE_RESPONSE -> onNotice(body(buffer, index, length));
+            case Protocol.NOTIFICATION_RESPONSE -> onNotification(buffer, index + HEADER_BYTES, length);
             case Protocol.COMMAND_COMPLETE -> onComplete(buffer, index, length);
             case Protocol.PARAMETER_STATUS -> {
                 return onParameter(buffer, index, length);
@@ -311,6 +318,12 @@ public final class BackendStream {
             i += Short.BYTES;
         }
         return hash == 0 ? 1 : hash;
+    }
+
+    private void onNotification(ByteBuf buffer, int sender, int length) {
+        if (length >= 2 * Integer.BYTES) {
+            buffer.setInt(sender, listener.shownSender(buffer.getInt(sender)));
+        }
     }
 
     private void onComplete(ByteBuf buffer, int index, int length) {

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.scan;
 
+import io.spg99.compute.role.SharedRole.Way;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory.Database;
@@ -11,12 +12,15 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds whom a login means. One query serves every kind of user, so its duration does not tell which users exist.
+ * {@link LoginRules} chooses among its rows.
  *
  * <p>Roles of several tenants may have one name. With the tenant's user, as in {@code reader.tnt_…}, it is unique.
  * Without it, the tenant counts whose role has first logged in that way, or else the oldest role.
@@ -30,16 +34,24 @@ final class LoginQuery {
     private static final String IS_VALID =
             "coalesce((definition ->> 'valid_until')::timestamp > now() AT TIME ZONE 'UTC', true)";
 
-    /**
-     * Tools log in to {@code postgres} to create a database. A role that it only lists may do that too, if it gains
-     * nothing else by it: no other right, and no client address that its first database refuses.
-     */
-    private static final String MAY_VISIT = """
-            r.definition ->> 'createdb' = 'true' AND r.definition ->> 'createrole' = 'false'
-            AND NOT EXISTS (SELECT FROM jsonb_object_keys(r.definition) field WHERE starts_with(field, 'in '))
-            AND NOT EXISTS (
-                SELECT FROM catalog.allowed_addresses first WHERE first.database_id = split_part(r.id, '/', 1)
-                AND NOT EXISTS (SELECT FROM catalog.allowed_addresses WHERE database_id = d.id AND ranges <@ first.ranges))""";
+    /** The facts about the candidate {@code l} that {@link LoginRules} needs. Only a listed role has addresses. */
+    private static final String FACTS = """
+            l.rank, l.way, l.has_rival, l.definition ->> 'createdb' = 'true' AS createdb,
+            l.definition ->> 'createrole' = 'true' AS createrole,
+            EXISTS (SELECT FROM jsonb_object_keys(l.definition) field WHERE starts_with(field, 'in ')) AS is_member,
+            (SELECT coalesce(array_to_string(a.ranges, ','), '')
+             FROM catalog.database first LEFT JOIN catalog.allowed_addresses a ON a.database_id = first.id
+             WHERE l.way = %1$d AND first.id = split_part(l.role_id, '/', 1)) AS of_first,
+            ARRAY(SELECT DISTINCT coalesce(array_to_string(a.ranges, ','), '')
+                  FROM catalog.role_share s LEFT JOIN catalog.allowed_addresses a USING (database_id)
+                  WHERE l.way = %1$d AND s.role_id = l.role_id) AS of_all""".formatted(SharedRoleRows.number(Way.LISTED));
+
+    private static final String NO_FACTS = """
+            NULL AS rank, NULL AS way, NULL AS has_rival, NULL AS createdb, NULL AS createrole, NULL AS is_member,
+            NULL AS of_first, NULL AS of_all""";
+
+    /** Many tenants can have a role and a database of the same names. The likeliest candidates come first. */
+    private static final int MOST_CANDIDATES = 16;
 
     /** Describes {@code d}. A branch's own verifier is read only for the database that the login names. */
     private static final String DATABASE = """
@@ -54,41 +66,57 @@ final class LoginQuery {
     /** For the empty name, which means all databases of the tenant. */
     private static final String WITH_ALL = text("<>");
 
-    private static final int TENANT = 1;
-    private static final int OF_OTHER_DATABASE = 3;
+    /** The kinds of rows, in their order. */
+    private enum Kind {
+        TENANT_USER,
+        /** A role that the database has or lists. */
+        CANDIDATE,
+        /** A role of any database, for the case that no candidate is admitted. */
+        OF_OTHER_DATABASE;
+
+        private static final List<Kind> ALL = List.of(values());
+
+        int number() {
+            return ALL.indexOf(this);
+        }
+
+        static Kind of(ResultSet row) throws SQLException {
+            return ALL.get(row.getInt("kind"));
+        }
+    }
 
     /** No password has this stored key. */
     private static final String NO_KEYS = "A".repeat(43) + "=:" + "A".repeat(43) + "=";
 
     private LoginQuery() {}
 
-    /** The kinds of rows, in their order: the tenant's user, a role of the database, and a role of another one. */
     private static String text(String comparison) {
         return """
             WITH asked AS NOT MATERIALIZED (SELECT ? AS name, ? AS role, ? AS tenant, ? AS database),
             candidate AS (
-                SELECT d.id, l.role, l.verifier, l.created_at
+                SELECT d.id, l.role, l.verifier, l.created_at, NULL::int AS way, NULL AS role_id, NULL::jsonb AS definition,
+                       EXISTS (SELECT FROM catalog.shared_role r WHERE r.tenant_id = d.tenant_id AND r.name = l.role
+                               AND starts_with(r.id, d.id || '/')) AS has_rival
                 FROM asked JOIN catalog.database d ON d.name = asked.database
                      JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
-                WHERE coalesce(l.valid_until > now(), true) AND NOT EXISTS (
-                    SELECT FROM catalog.shared_role r
-                    WHERE r.tenant_id = d.tenant_id AND r.name = l.role AND starts_with(r.id, d.id || '/'))
+                WHERE coalesce(l.valid_until > now(), true)
                 UNION ALL
-                SELECT d.id, r.name, r.definition ->> 'password', greatest(r.created_at, d.created_at)
+                SELECT d.id, r.name, r.definition ->> 'password', greatest(r.created_at, d.created_at), meant.way, r.id,
+                       r.definition, EXISTS (SELECT FROM catalog.login WHERE database_id = d.id AND role = r.name)
+                           OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND r.name = ANY (hidden))
                 FROM asked JOIN catalog.shared_role r ON r.name IN (asked.name, asked.role)
                      JOIN catalog.database d ON d.tenant_id = r.tenant_id AND d.name = asked.database,
                      LATERAL (SELECT id, way FROM catalog.database_role WHERE database_id = d.id AND name = r.name
                               ORDER BY way, created_at, id LIMIT 1) meant
-                WHERE meant.id = r.id AND %4$s AND (meant.way < 3 OR %5$s) AND (meant.way = 0 OR (
-                    NOT EXISTS (SELECT FROM catalog.login WHERE database_id = d.id AND role = r.name)
-                    AND NOT EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND r.name = ANY (hidden))))),
+                WHERE meant.id = r.id AND %4$s),
             found AS (
-                SELECT 2 AS kind, l.role, l.verifier, NULL, true, %3$s
+                SELECT l.*, row_number() OVER (ORDER BY t.pg_user = asked.tenant DESC, p.since,
+                    (l.way = %7$d AND l.definition ->> 'createdb' = 'false') IS TRUE, l.created_at, d.id) AS rank
                 FROM asked, candidate l JOIN catalog.database d USING (id)
                      JOIN catalog.tenant t ON t.id = d.tenant_id AND NOT t.deleting
                      LEFT JOIN catalog.plain_name p ON p.tenant_id = t.id AND p.database = d.name AND p.role = l.role
                 WHERE (l.role = asked.name OR t.pg_user = asked.tenant) AND NOT %1$s
-                ORDER BY t.pg_user = asked.tenant DESC, p.since, l.created_at, d.id LIMIT 1),
+                ORDER BY rank LIMIT %8$d),
             elsewhere AS (
                 SELECT r.tenant_id, r.name AS role, r.definition ->> 'password' AS verifier, 0 AS rank, r.created_at
                 FROM asked JOIN catalog.shared_role r ON r.name IN (asked.name, asked.role) WHERE %4$s
@@ -98,24 +126,36 @@ final class LoginQuery {
                      JOIN catalog.database d ON d.id = l.database_id
                 WHERE coalesce(l.valid_until > now(), true)
                     AND NOT EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id))
-            (SELECT 1 AS kind, t.pg_user, t.verifier, p.verifier,
+            (SELECT %9$d AS kind, t.pg_user, t.verifier, p.verifier,
                     EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
-                        OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> ''), %3$s
+                        OR EXISTS (SELECT FROM catalog.role_state WHERE database_id = d.id AND version <> ''), %3$s, %6$s
              FROM asked JOIN catalog.tenant t ON t.pg_user = asked.name AND NOT t.deleting
                   LEFT JOIN catalog.database d ON d.tenant_id = t.id AND d.name %2$s asked.database
                   LEFT JOIN catalog.branch_password p ON p.database_id = d.id AND d.name = asked.database AND NOT %1$s)
             UNION ALL
-            TABLE found
+            SELECT %10$d, l.role, l.verifier, NULL, true, %3$s, %5$s
+            FROM found l JOIN catalog.database d USING (id) JOIN catalog.tenant t ON t.id = d.tenant_id
             UNION ALL
-            (SELECT 3, l.role, l.verifier, NULL, EXISTS (
+            (SELECT %11$d, l.role, l.verifier, NULL, EXISTS (
                         SELECT FROM catalog.database d JOIN catalog.branch_password ON database_id = d.id
                         WHERE d.tenant_id = t.id AND d.name = asked.database),
-                    t.pg_user, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+                    t.pg_user, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, %6$s
              FROM asked, elsewhere l JOIN catalog.tenant t ON t.id = l.tenant_id AND NOT t.deleting
-             WHERE NOT EXISTS (TABLE found) AND (l.role = asked.name OR t.pg_user = asked.tenant)
+             WHERE (l.role = asked.name OR t.pg_user = asked.tenant)
                  AND l.verifier ~ '^SCRAM-SHA-256[$]4096:[^$]{22}==[$]'
              ORDER BY t.pg_user = asked.tenant DESC, l.rank, l.created_at, l.verifier LIMIT 1)
-            ORDER BY kind""".formatted(KeyBranches.IS_OUTDATED, comparison, DATABASE, CAN_LOG_IN + " AND " + IS_VALID, MAY_VISIT);
+            ORDER BY kind, rank""".formatted(
+                        KeyBranches.IS_OUTDATED,
+                        comparison,
+                        DATABASE,
+                        CAN_LOG_IN + " AND " + IS_VALID,
+                        FACTS,
+                        NO_FACTS,
+                        SharedRoleRows.number(Way.LISTED),
+                        MOST_CANDIDATES,
+                        Kind.TENANT_USER.number(),
+                        Kind.CANDIDATE.number(),
+                        Kind.OF_OTHER_DATABASE.number());
     }
 
     /**
@@ -128,19 +168,51 @@ final class LoginQuery {
                 connection,
                 0,
                 database.isEmpty() ? WITH_ALL : WITH_ONE,
-                rows -> rows.next() ? Optional.of(tenant(rows, database)) : Optional.empty(),
+                rows -> firstMeant(rows, database),
                 user,
                 user.substring(0, Math.max(0, dot)),
                 user.substring(dot + 1),
                 database);
     }
 
+    private static Optional<Tenant> firstMeant(ResultSet rows, String database) throws SQLException {
+        while (rows.next()) {
+            if (Kind.of(rows) != Kind.CANDIDATE || LoginRules.decide(candidate(rows)) == LoginRules.Decision.ADMITTED) {
+                return Optional.of(tenant(rows, database));
+            }
+        }
+        return Optional.empty();
+    }
+
+    private static LoginRules.Candidate candidate(ResultSet row) throws SQLException {
+        Integer way = row.getObject("way", Integer.class);
+        if (way == null) {
+            return new LoginRules.OwnRole(row.getBoolean("has_rival"));
+        }
+        return new LoginRules.Shared(
+                SharedRoleRows.way(way),
+                row.getBoolean("has_rival"),
+                new LoginRules.Visitor(
+                        row.getBoolean("createdb"),
+                        row.getBoolean("createrole"),
+                        row.getBoolean("is_member"),
+                        database(row).allowed(),
+                        Optional.ofNullable(row.getString("of_first")).map(LoginQuery::addresses),
+                        Stream.of((String[]) row.getArray("of_all").getArray())
+                                .map(LoginQuery::addresses)
+                                .toList()));
+    }
+
+    private static AddressRanges addresses(String withCommas) {
+        return AddressRanges.parse(withCommas.isEmpty() ? List.of() : List.of(withCommas.split(",", -1)));
+    }
+
     private static Tenant tenant(ResultSet rows, String database) throws SQLException {
-        int kind = rows.getInt(1);
+        Kind kind = Kind.of(rows);
         String role = rows.getString(2);
         String verifier = rows.getString(3);
         String owner = rows.getString(6);
-        if (kind == OF_OTHER_DATABASE) {
+        if (kind == Kind.OF_OTHER_DATABASE) {
             // A branch has its parent's roles without their passwords, so that password is wrong there.
             boolean isBranch = rows.getBoolean(5);
             return new Tenant(
@@ -159,7 +231,7 @@ final class LoginQuery {
                 databases.put(rows.getString(7), database(rows));
             }
             // Another tenant's role may have this tenant's name. Its row comes later, and is not meant.
-        } while (kind == TENANT && rows.next() && rows.getInt(1) == TENANT);
+        } while (kind == Kind.TENANT_USER && rows.next() && Kind.of(rows) == Kind.TENANT_USER);
         return new Tenant(role, verifier, databases, owner);
     }
 

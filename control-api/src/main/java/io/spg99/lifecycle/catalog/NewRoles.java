@@ -97,7 +97,12 @@ public record NewRoles(
     private static List<SharedRole> givenTo(Connection connection, String databaseId) throws SQLException {
         return query(
                 connection,
-                SharedRoleRows.OF_DATABASE + "WHERE way < 2 AND NOT everywhere AND " + SharedRoleRows.IS_NOT_HIDDEN,
+                SharedRoleRows.OF_DATABASE
+                        + "WHERE way IN (%d, %d) AND NOT everywhere AND %s"
+                                .formatted(
+                                        SharedRoleRows.number(SharedRole.Way.FIRST),
+                                        SharedRoleRows.number(SharedRole.Way.RECEIVED),
+                                        SharedRoleRows.IS_NOT_HIDDEN),
                 SharedRoleRows::role,
                 databaseId);
     }

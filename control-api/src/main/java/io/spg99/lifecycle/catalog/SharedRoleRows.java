@@ -42,6 +42,8 @@ public final class SharedRoleRows {
     private static final List<SharedRole.Way> WAYS =
             List.of(SharedRole.Way.FIRST, SharedRole.Way.RECEIVED, SharedRole.Way.EVERYWHERE, SharedRole.Way.LISTED);
 
+    private static final String IS_LISTED = "way = " + number(SharedRole.Way.LISTED);
+
     /** The condition that the database {@code d} shares all its roles while it has {@code shared_roles}. */
     private static final String IS_SOURCE =
             "(d.name IN ('postgres', 'template1') OR d.name IN (SELECT name FROM catalog.first_database WHERE tenant_id = d.tenant_id))";
@@ -123,8 +125,8 @@ public final class SharedRoleRows {
     /** The status is read first, so a change in between makes the database look outdated, and never current. */
     public CompletionStage<Optional<Wanted>> wanted(String databaseId) {
         String select =
-                "(%1$s WHERE way < 3 ORDER BY created_at, id) UNION ALL (%1$s WHERE way = 3 ORDER BY created_at, id LIMIT %2$d)"
-                        .formatted(OF_DATABASE, MOST_LISTED);
+                "(%1$s WHERE NOT %3$s ORDER BY created_at, id) UNION ALL (%1$s WHERE %3$s ORDER BY created_at, id LIMIT %2$d)"
+                        .formatted(OF_DATABASE, MOST_LISTED, IS_LISTED);
         return sql.transaction(connection -> {
             Optional<Status> status = status(connection, databaseId);
             List<SharedRole> roles =
@@ -135,9 +137,17 @@ public final class SharedRoleRows {
         });
     }
 
+    static int number(SharedRole.Way way) {
+        return WAYS.indexOf(way);
+    }
+
+    static SharedRole.Way way(int number) {
+        return WAYS.get(number);
+    }
+
     static SharedRole role(ResultSet row) throws SQLException {
         return new SharedRole(
-                row.getString(1), WAYS.get(row.getInt(2)), row.getBoolean(3), RoleDefinition.parse(row.getString(4)));
+                row.getString(1), way(row.getInt(2)), row.getBoolean(3), RoleDefinition.parse(row.getString(4)));
     }
 
     public CompletionStage<Set<String>> known(Collection<String> roleIds) {
@@ -309,7 +319,8 @@ public final class SharedRoleRows {
         return sql.query(
                 "SELECT definition ->> 'name', definition ->> 'password',"
                         + " CASE WHEN until < '9999-01-01' THEN floor(greatest(extract(epoch FROM until), 0))::bigint END FROM ("
-                        + OF_DATABASE + "WHERE way < 3 AND " + IS_NOT_HIDDEN + " AND " + LoginQuery.CAN_LOG_IN
+                        + OF_DATABASE + "WHERE NOT " + IS_LISTED + " AND " + IS_NOT_HIDDEN + " AND "
+                        + LoginQuery.CAN_LOG_IN
                         + ") r, LATERAL (SELECT (definition ->> 'valid_until')::timestamp AS until) validity ORDER BY 1",
                 RoleLogins::login,
                 databaseId);
@@ -400,10 +411,11 @@ public final class SharedRoleRows {
 
     /** Returns the shared role with this name and this verifier. */
     public CompletionStage<Optional<SharedRole>> proved(String tenantUser, String role, String verifierSha256) {
-        return sql.first("""
-                SELECT r.id, 1, r.everywhere, r.definition FROM catalog.shared_role r JOIN catalog.tenant t ON t.id = r.tenant_id
+        return sql.first(
+                """
+                SELECT r.id, %d, r.everywhere, r.definition FROM catalog.shared_role r JOIN catalog.tenant t ON t.id = r.tenant_id
                 WHERE t.pg_user = ? AND r.name = ?
                     AND encode(sha256(convert_to(r.definition ->> 'password', 'UTF8')), 'hex') = ?
-                ORDER BY r.created_at, r.id LIMIT 1""", SharedRoleRows::role, tenantUser, role, verifierSha256);
+                ORDER BY r.created_at, r.id LIMIT 1""".formatted(number(SharedRole.Way.RECEIVED)), SharedRoleRows::role, tenantUser, role, verifierSha256);
     }
 }

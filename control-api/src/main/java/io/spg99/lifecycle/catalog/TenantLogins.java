@@ -39,6 +39,9 @@ final class TenantLogins {
 
     private static final Delay ASK_AGAIN = Delay.ofMillis(100);
 
+    private static final String VISITORS = " A role with CREATEDB needs no GRANT, unless it has CREATEROLE, is a member"
+            + " of a role, or its own database refuses an address that \"postgres\" allows.";
+
     /** When a question was asked whose answer holds for nobody who comes later. */
     private static final Instant VOID = Instant.MIN;
 
@@ -178,14 +181,12 @@ final class TenantLogins {
         return sql.first("""
         SELECT true FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
         WHERE t.pg_user = ? AND d.name = ? AND d.state <> 'deleting'""", Queries.FLAG, role.owner(), database)
-                .thenApply(
-                        exists -> exists.map(
-                                any -> new SqlError(
-                                        "28000",
-                                        "role \"%s\" is not permitted to log in to database \"%s\""
-                                                .formatted(role.pgUser(), database),
-                                        "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there."
-                                                + " If this database has its own role of that name, give that one a password instead.")));
+                .thenApply(exists -> exists.map(any -> new SqlError(
+                        "28000",
+                        "role \"%s\" is not permitted to log in to database \"%s\"".formatted(role.pgUser(), database),
+                        "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there."
+                                + " If this database has its own role of that name, give that one a password instead."
+                                + (database.equals(SiblingRows.POSTGRES) ? VISITORS : ""))));
     }
 
     /** Keeps a role's plain name with its tenant, also if the role is created again. A failure only delays that. */

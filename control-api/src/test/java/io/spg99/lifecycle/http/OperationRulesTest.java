@@ -2,10 +2,13 @@ package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.compute.role.RoleCatalog;
+import io.spg99.compute.role.RoleDefinition;
 import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Scope;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.operation.Audit;
@@ -58,7 +61,11 @@ class OperationRulesTest {
         OTHER_TENANT,
         BRANCHES,
         OWNER,
-        OTHER_ROLE
+        OTHER_ROLE,
+        /** A shared role that owns the three branches. */
+        OWNING_ROLE,
+        /** A shared role with {@code CREATEDB} that owns nothing. */
+        CREATEDB_ROLE
     }
 
     private record Fixture(Tenant tenant, String parentId) {
@@ -86,8 +93,27 @@ class OperationRulesTest {
                                         DatabaseSetting.PROTECTED,
                                         String.valueOf(name.equals("protected"))))));
             }
+            fixture.shareRoles();
             get(OPERATIONS.delete(root, new DatabaseOperations.Delete(fixture.target("deleted"), true, false, false)));
             return fixture;
+        }
+
+        private void shareRoles() {
+            SharedRoleRows roles = SERVICES.catalog().roles();
+            String owner = parentId + "/web";
+            Map<String, RoleDefinition> added = Map.of(
+                    owner,
+                    new RoleDefinition(Map.of("name", "web")),
+                    parentId + "/maker",
+                    new RoleDefinition(Map.of("name", "maker", "createdb", "true")));
+            get(roles.change(parentId, new RoleCatalog.Changes(added, List.of(), List.of(), List.of())));
+            for (String name : List.of("protected", "masked", "deleted")) {
+                String id = get(SERVICES.catalog().siblings().named(tenant.id(), name))
+                        .orElseThrow()
+                        .spec()
+                        .databaseId();
+                get(roles.applied(id, new RoleCatalog.Applied("", "1", List.of(), Optional.of(owner), Map.of())));
+            }
         }
 
         Target target(String database) {
@@ -111,6 +137,8 @@ class OperationRulesTest {
                 case BRANCHES -> key(Scope.BRANCHES, Optional.of(tenant.id()), audit);
                 case OWNER -> session(tenant.pgUser(), audit);
                 case OTHER_ROLE -> session("reader", audit);
+                case OWNING_ROLE -> session("web", audit);
+                case CREATEDB_ROLE -> session("maker", audit);
             };
         }
 
@@ -136,7 +164,7 @@ class OperationRulesTest {
             return new Caller.Session(
                     get(SERVICES.catalog().siblings().withId(parentId)).orElseThrow(),
                     role,
-                    role.equals(tenant.pgUser()),
+                    role.equals(tenant.pgUser()) || role.equals("maker"),
                     UUID.randomUUID().toString(),
                     false,
                     audit,
@@ -213,44 +241,44 @@ class OperationRulesTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            # request | name      | global key    | account key   | tenant key    | other tenant  | branch key    | SQL as owner  | other role
-            create    | parent    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
-            create    | protected | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
-            create    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
-            create    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
-            create    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN
-            create    | postgres  | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
-            create    | template0 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
-            create    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
-            change    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            change    | protected | ok            | ok            | ok            | NOT_FOUND     | ok            | PROTECTED     | FORBIDDEN
-            change    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
-            change    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
-            change    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
-            rename    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            rename    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | FORBIDDEN     | PROTECTED     | FORBIDDEN
-            rename    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN
-            rename    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | NOT_FOUND     | FORBIDDEN
-            rename    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN     | RESERVED_NAME | FORBIDDEN
-            rename    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN
-            delete    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            delete    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | PROTECTED     | PROTECTED     | FORBIDDEN
-            delete    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN
-            delete    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
-            delete    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN
-            purge     | protected | PROTECTED     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            purge     | masked    | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            purge     | deleted   | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            undelete  | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            undelete  | masked    | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            undelete  | deleted   | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            undelete  | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            undelete  | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            restore   | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN
-            restore   | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | CONFLICT      | FORBIDDEN     | FORBIDDEN
-            restore   | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | FORBIDDEN     | FORBIDDEN
-            restore   | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN
-            restore   | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN
+            # request | name      | global key    | account key   | tenant key    | other tenant  | branch key    | SQL as owner  | other role | owning role | CREATEDB role
+            create    | parent    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            create    | protected | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            create    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            create    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN  | FORBIDDEN   | NOT_FOUND
+            create    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN  | FORBIDDEN   | RESERVED_NAME
+            create    | postgres  | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | NAME_TAKEN
+            create    | template0 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | NAME_TAKEN
+            create    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | NAME_TAKEN
+            change    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            change    | protected | ok            | ok            | ok            | NOT_FOUND     | ok            | PROTECTED     | FORBIDDEN  | PROTECTED   | FORBIDDEN
+            change    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN  | ok          | FORBIDDEN
+            change    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN  | NOT_FOUND   | NOT_FOUND
+            change    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN  | NOT_FOUND   | NOT_FOUND
+            rename    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            rename    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | FORBIDDEN     | PROTECTED     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            rename    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            rename    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | NOT_FOUND     | FORBIDDEN  | FORBIDDEN   | NOT_FOUND
+            rename    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN     | RESERVED_NAME | FORBIDDEN  | FORBIDDEN   | RESERVED_NAME
+            rename    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | NAME_TAKEN
+            delete    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            delete    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | PROTECTED     | PROTECTED     | FORBIDDEN  | PROTECTED   | FORBIDDEN
+            delete    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN  | ok          | FORBIDDEN
+            delete    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN  | NOT_FOUND   | NOT_FOUND
+            delete    | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN  | NOT_FOUND   | NOT_FOUND
+            purge     | protected | PROTECTED     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            purge     | masked    | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            purge     | deleted   | ok            | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            undelete  | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            undelete  | masked    | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            undelete  | deleted   | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            undelete  | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            undelete  | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            restore   | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            restore   | protected | CONFLICT      | CONFLICT      | CONFLICT      | NOT_FOUND     | CONFLICT      | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            restore   | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            restore   | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
+            restore   | spg99     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
             """)
     void eachCallerGetsItsOutcomeAndARefusalChangesNothing(ArgumentsAccessor row) {
         int column = 2;

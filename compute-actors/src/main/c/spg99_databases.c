@@ -7,6 +7,7 @@
  *
  *    statements.c  passes CREATE DATABASE, and each statement that names a sibling, to the platform
  *    roles.c       asks the platform before a statement creates, renames or drops a role that may be shared
+ *    transaction.c keeps the statements that wait for the commit, and the roles' names from before the transaction
  *    queries.c     adds the siblings to queries of pg_database, and to those that end sessions
  *    updates.c     runs an UPDATE of a flag in pg_database as ALTER DATABASE
  *    functions.c   lets built-in functions accept a sibling's name or OID
@@ -26,6 +27,8 @@ databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, P
                   ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                   QueryCompletion *completion)
 {
+    bool revokes;
+
     if (is_replaced_update(planned->utilityStmt))
     {
         PlannedStmt *alter = complete_update(planned, parameters, context == PROCESS_UTILITY_TOPLEVEL);
@@ -38,8 +41,13 @@ databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, P
     }
     if (run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
         return;
-    planned = check_role_statement(planned);
+    planned = check_role_statement(planned, context == PROCESS_UTILITY_TOPLEVEL);
+    if (planned == NULL)
+        return;
+    revokes = is_plain_revoke(planned->utilityStmt);
     next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
+    if (revokes)
+        require_revoked(AS(GrantRoleStmt, planned->utilityStmt));
 }
 
 static void
@@ -68,6 +76,7 @@ _PG_init(void)
     define_list_parameter();
     define_roles_parameter();
     wrap_functions();
+    watch_transactions();
     next_utility = ProcessUtility_hook ? ProcessUtility_hook : standard_ProcessUtility;
     ProcessUtility_hook = databases_utility;
     next_planner = planner_hook ? planner_hook : standard_planner;

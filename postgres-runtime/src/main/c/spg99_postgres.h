@@ -1459,6 +1459,9 @@ extern void DefineCustomIntVariable(const char *name, const char *description, c
                                     int initial, int least, int most, GucContext context, int flags,
                                     GucIntCheckHook check, GucIntAssignHook assign, GucShowHook show);
 extern void guc_free(void *pointer);
+extern int NewGUCNestLevel(void);
+extern void RestrictSearchPath(void);
+extern void AtEOXact_GUC(bool committed, int level);
 extern char *ExtractSetVariableArgs(VariableSetStmt *statement);
 extern void TransformGUCArray(ArrayType *array, List **names, List **values);
 extern ArrayType *GUCArrayAdd(ArrayType *array, const char *name, const char *value);
@@ -1508,6 +1511,7 @@ extern bool XactReadOnly;
 extern void RegisterXactCallback(XactCallback callback, void *argument);
 extern int GetCurrentTransactionNestLevel(void);
 extern bool IsTransactionBlock(void);
+extern bool IsInTransactionBlock(bool top_level);
 extern void PreventInTransactionBlock(bool top_level, const char *command);
 extern bool IsTransactionState(void);
 extern TransactionId GetTopTransactionId(void);
@@ -1520,6 +1524,15 @@ extern void CommitTransactionCommand(void);
 extern void AbortCurrentTransaction(void);
 extern bool IsInParallelMode(void);
 extern void CommandCounterIncrement(void);
+
+/*** utils/resowner.h ***/
+
+ENUM_TYPE(ResourceReleasePhase);
+#define RESOURCE_RELEASE_AFTER_LOCKS 3
+
+typedef void (*ResourceReleaseCallback)(ResourceReleasePhase phase, bool committed, bool top_level, void *argument);
+
+extern void RegisterResourceReleaseCallback(ResourceReleaseCallback callback, void *argument);
 
 /*** access/parallel.h ***/
 
@@ -2075,6 +2088,10 @@ extern void tuplestore_end(Tuplestorestate *rows);
 #define AuthMemRoleMemIndexId 2694
 #define Anum_pg_auth_members_roleid 2
 #define Anum_pg_auth_members_member 3
+#define Anum_pg_auth_members_grantor 4
+#define Anum_pg_auth_members_admin_option 5
+#define Anum_pg_auth_members_inherit_option 6
+#define Anum_pg_auth_members_set_option 7
 #define Natts_pg_auth_members 7
 #define DbRoleSettingRelationId 2964
 #define DbRoleSettingDatidRolidIndexId 2965
@@ -2111,6 +2128,11 @@ extern char *text_to_cstring(const text *value);
 extern const char *quote_identifier(const char *identifier);
 extern char *quote_literal_cstr(const char *text);
 extern char *quote_qualified_identifier(const char *qualifier, const char *identifier);
+
+/*** commands/seclabel.h ***/
+
+extern char *GetSecurityLabel(const ObjectAddress *object, const char *provider);
+extern void SetSecurityLabel(const ObjectAddress *object, const char *provider, const char *label);
 
 /*** commands/alter.h, commands/comment.h, commands/extension.h, commands/typecmds.h ***/
 

@@ -27,6 +27,18 @@
 
 #define MAY_COMPLETE "The platform may still complete the statement. Check before you repeat it."
 
+typedef enum
+{
+    ANSWERED,
+    NOT_SENT,
+    NO_ANSWER,
+    NOT_READ
+} Outcome;
+
+static const char *const failures[] = {[NOT_SENT] = "could not write a request to the platform",
+                                       [NO_ANSWER] = "the platform did not answer in time",
+                                       [NOT_READ] = "could not read the platform's answer"};
+
 void
 fail(int code, const char *message, const char *hint)
 {
@@ -83,7 +95,7 @@ next_field(Fields *fields)
     return field;
 }
 
-static void
+static bool
 send_request(Fields request, const char *path, const char *token)
 {
     int file = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
@@ -94,13 +106,14 @@ send_request(Fields request, const char *path, const char *token)
     if (!written)
     {
         unlink(path);
-        fail(ERRCODE_IO_ERROR, "could not write a request to the platform", "The node's disk may be full.");
+        return false;
     }
     if (errstart(LOG_SERVER_ONLY, NULL))
     {
         errmsg_internal("spg99_databases: request %s", token);
         errfinish(__FILE__, __LINE__, __func__);
     }
+    return true;
 }
 
 static time_t
@@ -139,14 +152,13 @@ give_up(bool changes)
         errfinish(__FILE__, __LINE__, __func__);
     }
     ProcessInterrupts();
-    fail(ERRCODE_OPERATOR_INTERVENTION, "the platform did not answer in time", NULL);
+    fail(ERRCODE_OPERATOR_INTERVENTION, failures[NO_ANSWER], NULL);
 }
 
-static Fields
-read_answer(const char *path)
+static bool
+read_answer(const char *path, Fields *answer)
 {
     struct stat status;
-    Fields answer = {NULL, 0};
     bool complete = false;
 
     /* The memory comes first, because an error would leave the file open. */
@@ -154,16 +166,14 @@ read_answer(const char *path)
     {
         int file;
 
-        answer = (Fields){palloc((size_t) status.st_size), (size_t) status.st_size};
+        *answer = (Fields){palloc((size_t) status.st_size), (size_t) status.st_size};
         file = open(path, O_RDONLY);
-        complete = file >= 0 && read(file, answer.bytes, answer.length) == status.st_size;
+        complete = file >= 0 && read(file, answer->bytes, answer->length) == status.st_size;
         if (file >= 0)
             close(file);
     }
     unlink(path);
-    if (!complete)
-        fail(ERRCODE_IO_ERROR, "could not read the platform's answer", MAY_COMPLETE);
-    return answer;
+    return complete;
 }
 
 /* PostgreSQL packs a SQLSTATE into six bits for each character. */
@@ -198,37 +208,63 @@ raise_message(Fields *answer)
 }
 
 /* These options come last, so that they replace any of the same name in the statement. */
-static void
-add_caller(Fields *request)
+Fields
+with_caller(Fields request)
 {
-    if (is_tenant(GetUserId()))
-        return;
-    add_option(request, "spg99.role", GetUserNameFromId(GetUserId(), false));
-    add_option(request, "spg99.createdb", have_createdb_privilege() ? "true" : "false");
+    if (!is_tenant(GetUserId()))
+    {
+        add_option(&request, "spg99.role", GetUserNameFromId(GetUserId(), false));
+        add_option(&request, "spg99.createdb", have_createdb_privilege() ? "true" : "false");
+    }
+    return request;
 }
 
-Fields
-ask_platform(Fields request)
+static Outcome
+exchange(Fields request, Fields *answer)
 {
     struct timespec now;
     const char *token;
     const char *request_path;
     const char *answer_path;
     bool answered;
-    Fields answer;
 
-    add_caller(&request);
     clock_gettime(CLOCK_MONOTONIC, &now);
     token = psprintf("%d.%lld%09ld", (int) getpid(), (long long) now.tv_sec, now.tv_nsec);
     request_path = psprintf(REQUEST, token);
     answer_path = psprintf(ANSWER, token);
-    send_request(request, request_path, token);
+    if (!send_request(request, request_path, token))
+        return NOT_SENT;
     answered = await_file(answer_path);
     /* The agent stops repeating a request whose file is gone. */
     unlink(request_path);
-    if (!answered)
+    return !answered ? NO_ANSWER : read_answer(answer_path, answer) ? ANSWERED : NOT_READ;
+}
+
+Fields
+ask_platform(Fields request)
+{
+    Fields answer = {NULL, 0};
+    Outcome outcome = exchange(with_caller(request), &answer);
+
+    if (outcome == NO_ANSWER)
         give_up(strcmp(request.bytes, "list") != 0 && strcmp(request.bytes, "list_roles") != 0);
-    answer = read_answer(answer_path);
+    if (outcome != ANSWERED)
+        fail(ERRCODE_IO_ERROR, failures[outcome], outcome == NOT_SENT ? "The node's disk may be full." : MAY_COMPLETE);
     raise_message(&answer);
     return answer;
+}
+
+const char *
+tell_platform(Fields request)
+{
+    Fields answer = {NULL, 0};
+    Outcome outcome = exchange(request, &answer);
+    Fields rest = answer;
+
+    if (outcome != ANSWERED)
+        return failures[outcome];
+    if (error_code(next_field(&rest)) != 0)
+        return next_field(&rest);
+    raise_message(&answer);
+    return NULL;
 }

@@ -38,6 +38,12 @@ void add_option(Fields *request, const char *name, const char *value);
 /* Raises the answer's error or notice, and returns the fields that follow it. */
 Fields ask_platform(Fields request);
 
+/* Completes a request with the current user, so that it can be sent later. */
+Fields with_caller(Fields request);
+
+/* Sends such a request without raising an error. Returns why it has failed, or NULL. */
+const char *tell_platform(Fields request);
+
 /* Removes and returns the first field. It is empty if none is left. */
 const char *next_field(Fields *fields);
 
@@ -72,10 +78,33 @@ void end_sessions_of(const char *database);
 
 /*** roles.c ***/
 
-/* Returns the statement that this server has to run instead, which is usually the same. */
-PlannedStmt *check_role_statement(PlannedStmt *planned);
+/* Returns the statement that this server has to run instead, which is usually the same, or NULL for none. */
+PlannedStmt *check_role_statement(PlannedStmt *planned, bool top_level);
+bool is_plain_revoke(const Node *statement);
+void require_revoked(const GrantRoleStmt *revoke);
 bool is_dumpall(void);
 void define_roles_parameter(void);
+
+/*** transaction.c ***/
+
+void watch_transactions(void);
+
+/* The request must have its caller. */
+void send_after_commit(Fields request, const char *command, const char *database, bool changes_owner);
+bool has_waiting_statements(void);
+bool will_change_owner(const char *database);
+
+/* Call this before a role is renamed or dropped. */
+void keep_committed_name(Oid role);
+
+/* Call this before a role gets a name that is free. */
+void note_new_role(const char *name);
+
+/* Returns the name by which the platform knows the role, or NULL for a new one that is noted or has a former name. */
+const char *committed_name(Oid role);
+
+/* Whether the transaction has renamed, dropped or noted a role of this name. */
+bool is_former_name(const char *name);
 
 /*** queries.c ***/
 

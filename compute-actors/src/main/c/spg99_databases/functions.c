@@ -83,8 +83,9 @@ privilege(const Function *function, FunctionCallInfo call, const Sibling *siblin
     granted = function->original(call);
     /* The executor passes a constant argument only once for all rows. */
     *database = given;
-    if (function->role != NO_ROLE &&
-        !is_tenant(function->role == ROLE_OID ? (Oid) role : get_role_oid((const char *) role, true)))
+    if (!is_tenant(function->role == NO_ROLE    ? GetUserId()
+                   : function->role == ROLE_OID ? (Oid) role
+                                                : get_role_oid((const char *) role, true)))
         call->isnull = true;
     return granted;
 }

@@ -2,7 +2,8 @@
  * Passes CREATE DATABASE, and each statement that names a sibling, to the platform.
  *
  * This file decides who may ask, and when. The platform checks the names and the options. A statement that changes a
- * sibling's own catalog, such as GRANT, travels as text and runs in that sibling.
+ * sibling's own catalog, such as GRANT, travels as text and runs in that sibling. In a transaction it waits for the
+ * commit: see transaction.c.
  */
 #include "databases.h"
 
@@ -146,6 +147,39 @@ offer_roles(Fields *request, const Node *statement)
             offer_role(request, element_of(AS(GrantStmt, statement)->grantees, i));
 }
 
+/*
+ * The sibling does not see what the transaction has done to roles. A statement that shares its role finds the right one
+ * after the commit, and so does any statement about a new role of postgres. Any other needs the committed name.
+ */
+static void
+describe_role(Fields *check, const RoleSpec *role, bool shares)
+{
+    Oid oid = role != NULL && role->roletype == ROLESPEC_CSTRING
+                  ? get_role_oid(role->rolename, !is_former_name(role->rolename))
+                  : 0;
+    const char *committed = oid == 0 ? NULL : committed_name(oid);
+
+    if (oid == 0 || shares || (committed != NULL && strcmp(committed, role->rolename) == 0))
+        return;
+    if (committed != NULL || role_sharing() != SHARES_ALL_ROLES)
+        fail(ERRCODE_ACTIVE_SQL_TRANSACTION,
+             psprintf("another database does not know role \"%s\" by this name yet", role->rolename), "Commit first.");
+    offer_role(check, role);
+}
+
+static void
+describe_roles(Fields *check, const Node *statement)
+{
+    const GrantStmt *grant = AS(GrantStmt, statement);
+
+    if (statement->type == T_AlterOwnerStmt)
+        describe_role(check, AS(AlterOwnerStmt, statement)->newowner, true);
+    if (statement->type == T_AlterRoleSetStmt)
+        describe_role(check, AS(AlterRoleSetStmt, statement)->role, false);
+    for (int i = 0; statement->type == T_GrantStmt && i < length_of(grant->grantees); i++)
+        describe_role(check, element_of(grant->grantees, i), grant->is_grant);
+}
+
 static void
 refuse_own_database(const Node *statement, const char *database)
 {
@@ -168,8 +202,11 @@ require_own_transaction(const Node *statement, const Intent *intent, bool top_le
     const char *command = GetCommandTagName(CreateCommandTag((Node *) statement));
 
     PreventCommandIfReadOnly(command);
-    if (statement->type != T_CreatedbStmt && statement->type != T_DropdbStmt)
-        command = psprintf("%s for database \"%s\", which is not the current one,", command, intent->database);
+    if (statement->type != T_CreatedbStmt && statement->type != T_DropdbStmt && IsInTransactionBlock(top_level))
+        fail(ERRCODE_ACTIVE_SQL_TRANSACTION,
+             psprintf("%s for database \"%s\" cannot run inside a transaction block or a function", command,
+                      intent->database),
+             "Commit first, and send the statement as a query of its own.");
     PreventInTransactionBlock(top_level, command);
 }
 
@@ -248,6 +285,36 @@ report_own_template_flag(const AlterDatabaseStmt *alter, bool top_level)
     }
 }
 
+/* Runs the statement in the sibling and rolls it back there, so that an error still fails this transaction. */
+static void
+run_after_commit(const PlannedStmt *planned, const char *text, const char *database)
+{
+    const Node *statement = planned->utilityStmt;
+    const char *command = GetCommandTagName(CreateCommandTag((Node *) statement));
+    const char *sql = with_unambiguous_strings(text_of(planned, text));
+    Fields check = new_request("run", database);
+    Fields request = new_request("run", database);
+
+    PreventCommandIfReadOnly(command);
+    if (!is_tenant(GetUserId()) && will_change_owner(database))
+        fail(ERRCODE_ACTIVE_SQL_TRANSACTION, psprintf("the owner of database \"%s\" is about to change", database),
+             "Commit first.");
+    describe_roles(&check, statement);
+    offer_roles(&check, statement);
+    add_option(&check, "command", psprintf("check of %s", command));
+    add_option(&check, "check", sql);
+    ask_platform(check);
+    /* The check takes the user for a member of each role that the sibling lacks. */
+    if (statement->type == T_AlterOwnerStmt && !is_tenant(GetUserId()))
+        check_can_set_role(GetUserId(), get_rolespec_oid(AS(AlterOwnerStmt, statement)->newowner, false));
+    offer_roles(&request, statement);
+    add_option(&request, "command", command);
+    add_option(&request, "sql", sql);
+    send_after_commit(with_caller(request), command, database, statement->type == T_AlterOwnerStmt);
+    pfree(check.bytes);
+    pfree(request.bytes);
+}
+
 bool
 run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
 {
@@ -261,6 +328,11 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
     if (intent.kind == NULL || superuser())
         return false;
     require_right(&intent);
+    if (strcmp(intent.kind, "run") == 0 && IsInTransactionBlock(top_level))
+    {
+        run_after_commit(planned, text, intent.database);
+        return true;
+    }
     require_own_transaction(statement, &intent, top_level);
     refuse_own_database(statement, intent.database);
     if (statement->type == T_CreatedbStmt)

@@ -302,7 +302,12 @@ class DatabasesBySqlIT {
         assertEquals("t", tenant.query("other", "SELECT has_database_privilege('local', 'other', 'CONNECT')"));
         tenant.refused("0A000", "app", "GRANT CONNECT ON DATABASE app, other TO PUBLIC");
         tenant.refused("0A000", "app", "ALTER DATABASE other SET work_mem FROM CURRENT");
-        tenant.refused("25001", "app", "BEGIN; COMMENT ON DATABASE other IS 'lost'");
+        tenant.execute("app", "BEGIN", "COMMENT ON DATABASE other IS 'kept'", "COMMIT");
+        tenant.execute("app", "BEGIN", "COMMENT ON DATABASE other IS 'lost'", "ROLLBACK");
+        tenant.refused("0A000", "app", "BEGIN; COMMENT ON DATABASE other IS 'lost'; PREPARE TRANSACTION 'lost'");
+        tenant.refused("22023", "app", "BEGIN; ALTER DATABASE other SET work_mem = 'much'");
+        tenant.refused("25001", "app", "BEGIN; ALTER DATABASE other ALLOW_CONNECTIONS false");
+        assertEquals("kept", tenant.query("other", comment));
         tenant.refused("3D000", "app", "COMMENT ON DATABASE missing IS 'lost'");
 
         tenant.execute("app", "ALTER DATABASE other WITH allow_connections false");

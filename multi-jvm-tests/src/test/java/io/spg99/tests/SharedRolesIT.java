@@ -3,6 +3,7 @@ package io.spg99.tests;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -176,14 +177,17 @@ class SharedRolesIT {
             assertEquals(DENIED, as("two", "1", database, "TABLE item"));
             assertEquals(OK, as("one", "2", database, "TABLE of_two"));
             assertEquals(tenant.query("postgres", definitions), tenant.query(database, definitions));
-            assertEquals("f", tenant.query(database, "SELECT rolcanlogin FROM pg_roles WHERE rolname = 'needed'"));
+            assertEquals(
+                    "f",
+                    tenant.query(
+                            database, "SELECT rolcanlogin FROM pg_roles WHERE rolname ~ '^dropped_[0-9]+_needed$'"));
         }
         assertEquals("", tenant.query("app", ROLES));
 
         tenant.execute("awake", "GRANT readers TO one");
         tenant.execute("postgres", "CREATE USER needed PASSWORD '5'");
         assertEquals("7", as("one", "2", "asleep", "TABLE item"));
-        assertEquals(OK, as("needed", "5", "asleep", "DROP TABLE item"));
+        assertEquals(DENIED, as("needed", "5", "asleep", "TABLE item"));
         tenant.execute("asleep", "REVOKE readers FROM one");
         assertEquals(DENIED, as("one", "2", "awake", "TABLE item"));
         tenant.refused(DENIED, "awake", "DROP ROLE readers");
@@ -248,8 +252,15 @@ class SharedRolesIT {
         tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'");
         assertEquals(OK, as("web", "new", "app"));
 
+        assertNull(as("web", "new", "second", "SELECT has_database_privilege('app', 'CONNECT')"));
+
+        tenant.execute(
+                "second",
+                "CREATE FUNCTION format(text, regrole, regrole, regrole) RETURNS text RETURN 1 / (random() * 0)",
+                "GRANT pg_read_all_data TO web");
         assertTrue(notices("second", "CREATE USER web PASSWORD 'own' IN ROLE pg_monitor")
-                .contains("its own role from now on"));
+                .contains("its own role after the commit"));
+        assertEquals("t", as("web", "new", "app", "SELECT pg_has_role('pg_read_all_data', 'USAGE')"));
         tenant.execute("app", "ALTER ROLE web PASSWORD 'newer'");
         assertEquals("t", as("web", "own", "second", "SELECT pg_has_role('pg_monitor', 'USAGE')"));
         assertEquals(WRONG_PASSWORD, as("web", "newer", "second"));
@@ -317,6 +328,28 @@ class SharedRolesIT {
     }
 
     @Test
+    void givenARoleWithCreatedb_whenItsDatabasesRefuseAnAddress_thenPostgresDoesToo() throws SQLException {
+        tenant.execute("app", "CREATE USER web CREATEDB PASSWORD 'pw'");
+        assertEquals(OK, as("web", "pw", "postgres", "CREATE DATABASE second"));
+
+        tenant.put("postgres", "{\"allowed_addresses\":[\"127.0.0.0/8\"]}");
+        assertEquals(OK, as("web", "pw", "postgres"));
+        tenant.put("postgres", "{\"allowed_addresses\":[]}");
+        for (String database : List.of("app", "second")) {
+            tenant.put(database, "{\"allowed_addresses\":[\"10.0.0.0/8\"]}");
+        }
+        assertEquals(NOT_PERMITTED, as("web", "pw", "postgres"));
+
+        assertEquals(
+                2,
+                dev.api().delete(tenant.path("app") + "?force=true&purge=true").status() / 100);
+        await().until(() -> tenant.get("app").status() == 404);
+        assertEquals(NOT_PERMITTED, as("web", "pw", "postgres"));
+        tenant.put("second", "{\"allowed_addresses\":[]}");
+        await().untilAsserted(() -> assertEquals(OK, as("web", "pw", "postgres")));
+    }
+
+    @Test
     void givenADroppedDatabase_whenItsNameIsUsedAgain_thenItHasTheRolesUnlessAnotherRoleCreatesIt()
             throws SQLException {
         tenant.execute("postgres", "CREATE USER ops CREATEDB PASSWORD 'pw'", "CREATE DATABASE shop");
@@ -331,6 +364,7 @@ class SharedRolesIT {
             tenant.execute("app", "DROP DATABASE shop WITH (FORCE)");
             assertEquals(NO_DATABASE, as("web", "pw", "shop"));
             tenant.execute("app", "CREATE DATABASE shop OWNER web");
+            assertTrue(notices("shop", "CREATE ROLE writers").contains("stays as it is"));
             assertEquals(
                     "t",
                     as(
@@ -370,6 +404,13 @@ class SharedRolesIT {
         assertEquals(200, set("app", false).status());
         assertEquals(NOT_PERMITTED, as("web", "shared", "app"));
         assertEquals("reader,silent", tenant.query("app", ROLES));
+
+        tenant.execute("app", "DROP ROLE reader, silent", "CREATE TABLE item AS SELECT 7");
+        assertEquals(200, set("app", true).status());
+        tenant.execute("app", "GRANT SELECT ON item TO web");
+        assertEquals(200, set("app", false).status());
+        assertEquals(200, set("app", true).status());
+        assertEquals("7", as("web", "shared", "app", "TABLE item"));
     }
 
     @Test

@@ -41,7 +41,11 @@ class UpgradeIT {
     @Test
     void givenADirectoryOfThePreviousRelease_whenThisBuildAndThenThatReleaseOpenIt_thenEveryCommitIsThere()
             throws Exception {
-        upgradeAndGoBack(InstalledTools.previousRelease(), new FormatsFourToSix("on"), new FormatSeven());
+        upgradeAndGoBack(
+                InstalledTools.previousRelease(),
+                new FormatsFourToSix("on"),
+                new FormatSeven(),
+                new StoredSharedRoles());
     }
 
     @Test

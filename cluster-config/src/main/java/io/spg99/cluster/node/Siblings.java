@@ -22,7 +22,31 @@ final class Siblings {
         SiblingService client = new SiblingClient(system, () -> controlNodesAreOlder(Cluster.get(system)));
         return (request, wanted) -> request.concernsRoles() && NodeList.hasMemberWithout(system, Feature.SHARED_ROLES)
                 ? CompletableFuture.completedStage(duringUpgrade(request))
-                : client.ask(request, wanted);
+                : unknownToFormatNine(request)
+                        .filter(refusal -> controlNodes(Cluster.get(system)).stream()
+                                .anyMatch(member -> !member.hasRole(ManifestFormats.READS_FORMAT_10)))
+                        .map(CompletableFuture::completedStage)
+                        .orElseGet(() -> client.ask(request, wanted));
+    }
+
+    /** Returns the answer to a request that a control node of release 0.3.0 would not understand. */
+    private static Optional<SiblingAnswer> unknownToFormatNine(SiblingRequest request) {
+        if (request.kind() == SiblingRequest.Kind.RUN && request.has(SiblingRequest.CHECK)) {
+            return Optional.of(SiblingAnswer.error(
+                    "25001",
+                    "a statement about another database cannot run inside a transaction block or a function",
+                    "Send it as a query of its own until the platform's upgrade is complete."));
+        }
+        return request.createsRole()
+                ? Optional.of(SiblingAnswer.error(
+                        "42710", "role \"" + request.option("name").orElse("") + "\" already exists", ""))
+                : Optional.empty();
+    }
+
+    private static List<Member> controlNodes(Cluster cluster) {
+        return StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+                .filter(member -> member.hasRole(Role.CONTROL.word()))
+                .toList();
     }
 
     /** An older control node would take a role's statement for one of the tenant's user. */
@@ -39,10 +63,7 @@ final class Siblings {
     }
 
     private static boolean controlNodesAreOlder(Cluster cluster) {
-        List<Member> controls = StreamSupport.stream(
-                        cluster.state().getMembers().spliterator(), false)
-                .filter(member -> member.hasRole(Role.CONTROL.word()))
-                .toList();
+        List<Member> controls = controlNodes(cluster);
         return !controls.isEmpty()
                 && controls.stream()
                         .noneMatch(member ->

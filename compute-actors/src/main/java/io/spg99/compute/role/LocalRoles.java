@@ -4,6 +4,7 @@ import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 import static io.spg99.storage.agent.TenantDatabase.literal;
 
+import io.spg99.compute.role.RoleRules.Kind;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.agent.Statements;
 import java.sql.Connection;
@@ -12,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -29,11 +31,34 @@ final class LocalRoles {
     /** A shared role whose name has to wait for another role has this prefix meanwhile. */
     static final String RENAMED = "spg99_renamed_";
 
+    /** A left-over role has this prefix. It is not the platform's, so that a dump with that role can be restored. */
+    static final String DROPPED = "dropped_";
+
+    /** {@code CREATE ROLE} leaves this label on a received role that becomes the database's own: see {@code roles.c}. */
+    private static final String OWN_LABEL = "classoid = 'pg_authid'::regclass AND provider = 'spg99'";
+
     /**
      * @param id is empty for a role that was shared, and stays without a login because objects depend on it
      * @param agreed what the role was when it last agreed with the catalog
      */
-    record Mark(String id, RoleDefinition agreed) {}
+    record Mark(String id, RoleDefinition agreed) {
+
+        private static final String FORMER_ID = "former_id";
+
+        static Mark leftOver(String formerId, String name) {
+            return new Mark("", RoleStatements.plain(name).with(FORMER_ID, Optional.of(formerId)));
+        }
+
+        /** Returns the role's ID, or the one that a left-over role has had. It is empty if that is unknown. */
+        String lastId() {
+            return agreed.get(FORMER_ID).orElse(id);
+        }
+
+        /** Release 0.3.0 has left a role over under its own name. */
+        boolean hasKeptItsName() {
+            return id.isEmpty() && agreed.get(FORMER_ID).isEmpty();
+        }
+    }
 
     /** A role can store any number of defaults of any length, so only those within these limits are shared. */
     static final String SHARED_DEFAULT = "octet_length(setting) <= 4096 AND position <= 100";
@@ -55,16 +80,18 @@ final class LocalRoles {
                         SELECT CASE WHEN roleid < 16384 THEN roleid::regrole::text ELSE roleid::text END AS name,
                                concat('ADMIN ', bool_or(admin_option)::text, ', INHERIT ', bool_or(inherit_option)::text,
                                       ', SET ', bool_or(set_option)::text) AS options
-                        FROM pg_auth_members WHERE member = r.oid GROUP BY roleid) one)
+                        FROM pg_auth_members WHERE member = r.oid GROUP BY roleid) one),
+                EXISTS (SELECT FROM pg_shseclabel WHERE objoid = r.oid AND %s)
             FROM ordinary r
             WHERE oid IN (SELECT unnest(?::oid[]) UNION ALL (SELECT oid FROM ordinary ORDER BY oid LIMIT ?)
                           UNION ALL SELECT oid FROM ordinary WHERE rolname IN (SELECT unnest(?::name[])))
-            ORDER BY oid""".formatted(SHARED_DEFAULT);
+            ORDER BY oid""".formatted(SHARED_DEFAULT, OWN_LABEL);
 
     /** By OID. Their groups are OIDs or predefined roles. */
     private final Map<Long, RoleDefinition> roles = new LinkedHashMap<>();
 
     private final Map<Long, Mark> marks = new HashMap<>();
+    private final Set<Long> labelled = new HashSet<>();
     private boolean hasTable;
 
     /** Whether a role has become shared, or has ceased to be. */
@@ -96,6 +123,9 @@ final class LocalRoles {
             try (ResultSet rows = query.executeQuery()) {
                 while (rows.next()) {
                     roles.put(rows.getLong(1), RoleDefinition.parse(rows.getString(2)));
+                    if (rows.getBoolean(3)) {
+                        labelled.add(rows.getLong(1));
+                    }
                 }
             }
         }
@@ -126,9 +156,45 @@ final class LocalRoles {
         return oids;
     }
 
-    /** Whether the role only stays because objects depend on it. A login makes it an ordinary role again. */
+    /** Whether the role only stays because objects depend on it. A login or a new name makes it an ordinary role. */
     boolean isLeftOver(long oid) {
-        return marks.containsKey(oid) && idOf(oid).isEmpty() && !role(oid).is("login");
+        Mark mark = marks.get(oid);
+        return mark != null
+                && mark.id().isEmpty()
+                && !role(oid).is("login")
+                && role(oid).name().equals(mark.agreed().name());
+    }
+
+    Kind kind(long oid) {
+        if (!roles.containsKey(oid)) {
+            return Kind.MISSING;
+        }
+        return idOf(oid).isPresent() ? Kind.SHARED : isLeftOver(oid) ? Kind.LEFT_OVER : Kind.OWN;
+    }
+
+    String lastId(long oid) {
+        return Optional.ofNullable(marks.get(oid)).orElseThrow().lastId();
+    }
+
+    /** Returns the roles that a committed {@code CREATE ROLE} has made the database's own. */
+    Set<Long> labelled() {
+        return Set.copyOf(labelled);
+    }
+
+    /** Treats the role as the database's own. {@link #storeOwn} must follow. */
+    void makeOwn(long oid) {
+        marks.remove(oid);
+        marksChanged = true;
+    }
+
+    /** Removes the role's label and its mark with that ID, both or neither. */
+    void storeOwn(Connection agent, long oid, Optional<String> formerId) throws SQLException {
+        execute(
+                agent,
+                "DELETE FROM pg_shseclabel WHERE objoid = %d AND %s".formatted(oid, OWN_LABEL)
+                        + formerId.map(id -> "; DELETE FROM %s WHERE role = %d AND id = %s"
+                                        .formatted(RoleLogin.MARKS, oid, literal(id)))
+                                .orElse(""));
     }
 
     RoleDefinition role(long oid) {

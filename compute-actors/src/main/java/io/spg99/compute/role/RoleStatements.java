@@ -56,6 +56,15 @@ record RoleStatements(Connection agent, String tenantUser) {
                 .getFirst());
     }
 
+    /** Returns the first 63 bytes of the name, or a random name if a role has those. */
+    String freeName(String wanted) throws SQLException {
+        return column(agent, """
+                SELECT CASE WHEN EXISTS (SELECT FROM pg_authid WHERE rolname = wanted)
+                    THEN %s || md5(gen_random_uuid()::text) ELSE wanted END
+                FROM CAST(%s::text AS name) wanted""".formatted(literal(LocalRoles.DROPPED), literal(wanted)))
+                .getFirst();
+    }
+
     /** Returns false if objects or privileges depend on the role. */
     boolean drop(String name) throws SQLException {
         return attempt("DROP ROLE " + quote(name), DEPENDENT_OBJECTS);
@@ -99,6 +108,14 @@ record RoleStatements(Connection agent, String tenantUser) {
                     WHERE setdatabase = 0 AND setrole = %1$d;
                 DELETE FROM pg_db_role_setting WHERE setdatabase = 0 AND setrole = %1$d AND setconfig = '{}'""".formatted(
                 oid, literal(name), value.map(set -> literal(name + "=" + set)).orElse("")));
+    }
+
+    /** Returns the direct members other than the tenant's user. */
+    List<Long> members(long group) throws SQLException {
+        String query = "SELECT DISTINCT member FROM pg_auth_members WHERE roleid = %d AND member <> %s::regrole";
+        return column(agent, query.formatted(group, literal(quote(tenantUser)))).stream()
+                .map(Long::valueOf)
+                .toList();
     }
 
     /** Ends a membership, whoever has granted it. */

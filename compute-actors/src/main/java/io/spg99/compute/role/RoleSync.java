@@ -67,17 +67,37 @@ final class RoleSync {
         Set<String> names = new HashSet<>(request.share());
         wanted.roles().forEach(role -> names.add(role.name()));
         local.readRoles(agent, server.tenantUser(), names, wanted.status().keepsOwn() ? MOST_ROLES : 0);
-        if (wanted.status().isolated()) {
-            return;
+        Map<Long, Optional<String>> kept = keep(request.keep());
+        if (!wanted.status().isolated()) {
+            send(
+                    request.share(),
+                    kept.values().stream().flatMap(Optional::stream).toList());
         }
-        Changes changes = new Changes(new LinkedHashMap<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+        // This comes last, so the next comparison repeats what the catalog has not got.
+        for (Map.Entry<Long, Optional<String>> role : kept.entrySet()) {
+            local.storeOwn(agent, role.getKey(), role.getValue());
+        }
+    }
+
+    /** Returns the former ID of each role that becomes the database's own. Only an older control node names any. */
+    private Map<Long, Optional<String>> keep(List<String> names) {
+        Set<Long> oids = new HashSet<>(local.labelled());
+        local.oidsById().values().stream()
+                .filter(oid -> names.contains(local.role(oid).name()))
+                .forEach(oids::add);
+        Map<Long, Optional<String>> kept = oids.stream().collect(Collectors.toMap(oid -> oid, local::idOf));
+        oids.forEach(local::makeOwn);
+        return kept;
+    }
+
+    private void send(List<String> share, List<String> left) throws IOException, SQLException {
+        Changes changes =
+                new Changes(new LinkedHashMap<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>(left));
         agent.setAutoCommit(false);
-        keep(request.keep(), changes);
-        add(request.share(), changes);
+        add(share, changes);
         // The marks come first. The next comparison forgets one that the catalog has never got.
         agent.setAutoCommit(true);
-        // On another timeline, the marks and the roles are those of an earlier moment or of another database.
-        if (wanted.status().appliedTimeline().equals(server.timeline())) {
+        if (marksAreCurrent()) {
             compare(changes);
         }
         if (!changes.isEmpty()) {
@@ -88,21 +108,31 @@ final class RoleSync {
         }
     }
 
-    private void keep(List<String> names, Changes changes) throws SQLException {
-        for (Map.Entry<String, Long> role : local.oidsById().entrySet()) {
-            if (names.contains(local.role(role.getValue()).name())) {
-                local.forget(agent, role.getValue());
-                changes.left().add(role.getKey());
+    /** On another timeline, the marks and the roles are those of an earlier moment or of another database. */
+    private boolean marksAreCurrent() {
+        return wanted.status().appliedTimeline().equals(server.timeline());
+    }
+
+    /** Returns the IDs of the shared roles that a session has dropped or renamed, so that others can have their names. */
+    private Set<String> withoutTheirNames() {
+        Set<String> ids = new HashSet<>();
+        local.marks().forEach((oid, mark) -> {
+            RoleDefinition role = local.roles().get(oid);
+            if (marksAreCurrent()
+                    && (role == null || !role.name().equals(mark.agreed().name()))) {
+                ids.add(mark.id());
             }
-        }
+        });
+        return ids;
     }
 
     private void add(List<String> names, Changes changes) throws IOException, SQLException {
         boolean all = sharing() == Sharing.ALL;
+        Set<String> nameless = withoutTheirNames();
         Set<String> taken = new HashSet<>();
         for (SharedRole role : wanted.roles()) {
             boolean first = role.way() == SharedRole.Way.FIRST;
-            if (first || (all && role.everywhere())) {
+            if ((first || (all && role.everywhere())) && !nameless.contains(role.id())) {
                 taken.add(role.name());
             }
             if (first && all && !role.everywhere()) {

@@ -2,6 +2,8 @@ package io.spg99.compute.role;
 
 import io.spg99.compute.role.LocalRoles.Mark;
 import io.spg99.compute.role.RoleCatalog.Wanted;
+import io.spg99.compute.role.RoleRules.InCatalog;
+import io.spg99.compute.role.RoleRules.Kind;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -15,7 +17,7 @@ import java.util.stream.Collectors;
 
 /**
  * Makes a server's roles equal to those that the catalog has for its database, within the caller's transaction. It
- * writes nothing if they are equal already. An instance runs once, and blocks.
+ * writes nothing if they are equal already. {@link RoleRules} has the decisions. An instance runs once, and blocks.
  */
 final class RoleUpdate {
 
@@ -44,7 +46,6 @@ final class RoleUpdate {
      */
     List<String> run(Predicate<String> becomesOwn) throws SQLException {
         removeUnwanted(becomesOwn);
-        freeOldNames();
         Map<String, Long> marked = local.oidsById();
         for (SharedRole role : wanted.roles()) {
             place(role, Optional.ofNullable(marked.get(role.id())));
@@ -70,21 +71,26 @@ final class RoleUpdate {
 
     private void removeUnwanted(Predicate<String> becomesOwn) throws SQLException {
         Set<String> ids = wanted.roles().stream().map(SharedRole::id).collect(Collectors.toSet());
-        for (Map.Entry<Long, Mark> mark : local.marks().entrySet()) {
-            long oid = mark.getKey();
-            String id = mark.getValue().id();
-            if (!local.roles().containsKey(oid)) {
-                local.forget(agent, oid);
-            } else if (id.isEmpty() ? !local.isLeftOver(oid) : !ids.contains(id) && becomesOwn.test(id)) {
-                local.forget(agent, oid);
-            } else if (!id.isEmpty() && !ids.contains(id)) {
-                remove(oid);
+        for (Map.Entry<Long, Mark> entry : local.marks().entrySet()) {
+            long oid = entry.getKey();
+            String id = entry.getValue().lastId();
+            InCatalog inCatalog =
+                    ids.contains(id) ? InCatalog.WANTED : becomesOwn.test(id) ? InCatalog.LOST : InCatalog.ENDED;
+            switch (RoleRules.fate(local.kind(oid), inCatalog)) {
+                case STAYS -> {
+                    if (entry.getValue().hasKeptItsName()) {
+                        leaveOver(oid, id, local.role(oid).name());
+                    }
+                }
+                case LOSES_MARK -> local.forget(agent, oid);
+                case IS_REMOVED -> remove(oid, id);
+                case RETURNS -> local.name(oid, id);
             }
         }
     }
 
-    /** A role that cannot be dropped loses its login, its attributes, and its memberships among shared roles. */
-    private void remove(long oid) throws SQLException {
+    /** A role that cannot be dropped loses its name, its login, its attributes, its members and its shared groups. */
+    private void remove(long oid, String id) throws SQLException {
         String name = local.role(oid).name();
         if (statements.drop(name)) {
             local.forget(agent, oid);
@@ -92,50 +98,46 @@ final class RoleUpdate {
             byName.remove(name);
             return;
         }
-        Map<String, Long> oids = local.oidsById();
-        revokeOthers(oid, Map.of(), oids);
-        for (long member : oids.values()) {
-            if (local.role(member).groups().containsKey(Long.toString(oid))) {
-                revoke(name, Long.toString(oid), member);
-            }
+        revokeOthers(oid, Map.of(), local.oidsById());
+        for (long member : statements.members(oid)) {
+            statements.revoke(name, member);
+            local.roles()
+                    .computeIfPresent(member, (same, role) -> role.withGroup(Long.toString(oid), Optional.empty()));
         }
         alter(oid, RoleStatements.plain(name));
-        local.mark(agent, oid, new Mark("", RoleStatements.plain(name)));
+        leaveOver(oid, id, name);
     }
 
-    /** Two roles may have exchanged their names while the database slept. */
-    private void freeOldNames() throws SQLException {
-        Map<String, Long> oids = local.oidsById();
-        for (SharedRole role : wanted.roles()) {
-            Long oid = oids.get(role.id());
-            Long holder = byName.get(role.name());
-            if (oid != null
-                    && holder != null
-                    && !holder.equals(oid)
-                    && local.idOf(holder).isPresent()) {
-                rename(holder, LocalRoles.RENAMED + holder);
-            }
-        }
+    /** Frees the name, so that no later role or statement can mean the left-over role by mistake. */
+    private void leaveOver(long oid, String id, String name) throws SQLException {
+        rename(oid, statements.freeName(LocalRoles.DROPPED + oid + "_" + name));
+        local.mark(agent, oid, Mark.leftOver(id, local.role(oid).name()));
     }
 
     /** Creates the role, or gives it its name. */
     private void place(SharedRole role, Optional<Long> marked) throws SQLException {
-        Long holder = byName.get(role.name());
-        if (holder == null && marked.isPresent()) {
-            rename(marked.get(), role.name());
-        } else if (holder == null) {
-            long oid = statements.create(role.name());
-            local.roles().put(oid, RoleStatements.plain(role.name()));
-            byName.put(role.name(), oid);
-            local.name(oid, role.id());
-        } else if (marked.isEmpty() && local.idOf(holder).isPresent()) {
-            rename(holder, LocalRoles.RENAMED + holder);
-            place(role, marked);
-        } else if (marked.isEmpty() && (local.isLeftOver(holder) || role.way() == SharedRole.Way.FIRST)) {
-            // A restore can return to a moment before the role was shared.
-            local.name(holder, role.id());
-        } else if (!marked.equals(Optional.of(holder))) {
-            hide(holder);
+        Optional<Long> holder = Optional.ofNullable(byName.get(role.name()));
+        if (holder.isPresent() && holder.equals(marked)) {
+            return;
+        }
+        switch (RoleRules.placement(holder.map(local::kind).orElse(Kind.MISSING), marked.isPresent(), role.way())) {
+            case CREATE -> {
+                long oid = statements.create(role.name());
+                local.roles().put(oid, RoleStatements.plain(role.name()));
+                byName.put(role.name(), oid);
+                local.name(oid, role.id());
+            }
+            case RENAME -> rename(marked.orElseThrow(), role.name());
+            case MOVE_SHARED_ASIDE -> {
+                rename(holder.orElseThrow(), LocalRoles.RENAMED + holder.orElseThrow());
+                place(role, marked);
+            }
+            case MOVE_LEFT_OVER_ASIDE -> {
+                leaveOver(holder.orElseThrow(), local.lastId(holder.orElseThrow()), role.name());
+                place(role, marked);
+            }
+            case ADOPT_OWN -> local.name(holder.orElseThrow(), role.id());
+            case HIDE -> hide(holder.orElseThrow());
         }
     }
 

@@ -7,6 +7,7 @@ import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRoles.Request;
 import io.spg99.compute.role.SharedRoles.Server;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -35,7 +36,7 @@ public final class ServerRoles {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerRoles.class);
 
-    /** A start goes on without the catalog after this time. The passwords are the Gateway's to check in any case. */
+    /** After this time, a server that has never had a shared role starts without the catalog's answer. */
     private static final Duration START_LIMIT = Duration.ofSeconds(2);
 
     private static final Duration TURN_LIMIT = Duration.ofSeconds(10);
@@ -57,6 +58,9 @@ public final class ServerRoles {
 
     /** Whether the catalog may have something that the server lacks. Guarded by this, as the socket is. */
     private boolean outdated;
+
+    /** Whether the catalog has not answered in time. A new role could then log in as a dropped one of its name. */
+    private volatile boolean unanswered;
 
     /** Present from when the tenant's user exists. */
     private Optional<Path> socket = Optional.empty();
@@ -83,6 +87,7 @@ public final class ServerRoles {
     }
 
     private boolean onAsked(Optional<Map<String, Status>> answer) {
+        unanswered = answer.isEmpty();
         Optional<Status> status = answer.map(all -> all.get(server.databaseId()));
         try {
             tellLibraries(status.map(Status::sharing).orElse(answer.isPresent() ? Sharing.NOTHING : Sharing.REPORTS));
@@ -105,7 +110,7 @@ public final class ServerRoles {
 
     /** Whether the server can admit clients as it is. */
     public synchronized boolean isCurrent() {
-        return asked.isDone() && !outdated;
+        return asked.isDone() && !outdated && !unanswered;
     }
 
     /** Does what {@link #serve} does, if that needs no wait. Otherwise it returns false. */
@@ -122,8 +127,19 @@ public final class ServerRoles {
         if (!serveIfCurrent(accepting)) {
             synchronized (this) {
                 socket = Optional.of(accepting);
+                unanswered = false;
             }
-            syncQuietly(Request.NONE);
+            if (!isCurrent() || mayHaveSharedRoles(accepting)) {
+                syncQuietly(Request.NONE);
+            }
+        }
+    }
+
+    private static boolean mayHaveSharedRoles(Path accepting) {
+        try (Connection agent = AgentSession.open(accepting, ANSWER_LIMIT)) {
+            return RoleLogin.hasMarks(agent);
+        } catch (SQLException unknown) {
+            return true;
         }
     }
 

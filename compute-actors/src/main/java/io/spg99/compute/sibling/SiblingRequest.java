@@ -25,7 +25,10 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
         RENAME,
         /** Changes {@code is_template}, {@code allow_connections} or {@code connection_limit}. */
         ALTER,
-        /** Runs the option {@code sql} in the database. The option {@code command} has the statement's tag. */
+        /**
+         * Runs the option {@code sql} in the database, or tries the option {@link SiblingRequest#CHECK} there and rolls
+         * it back. The option {@code command} has the statement's tag.
+         */
         RUN,
         /** Ends the sessions of the database. */
         DISCONNECT,
@@ -34,7 +37,10 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
          * option {@code verifier} has the SHA-256 of the verifier that it has proved.
          */
         OPEN,
-        /** Checks that the role {@code name} may be treated as {@code action} says: create, drop, or rename {@code to}. */
+        /**
+         * Checks that the role {@code name} may be treated as {@code action} says: drop, reassign, rename {@code to}, or
+         * replace and reuse, which are {@code CREATE ROLE} with and without a password.
+         */
         ROLE,
         /** Lists the roles of the other databases. */
         LIST_ROLES
@@ -45,6 +51,9 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
 
     /** This option says whether that role has {@code CREATEDB}. */
     public static final String CREATEDB = "spg99.createdb";
+
+    /** This option has a statement that will run after the commit of the session's transaction. */
+    public static final String CHECK = "check";
 
     private static final String SHARE = "share ";
 
@@ -64,6 +73,12 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
     /** Whether a release without shared roles would misread it. */
     public boolean concernsRoles() {
         return has(AS_ROLE) || kind == Kind.ROLE || kind == Kind.LIST_ROLES;
+    }
+
+    /** Whether it is about a {@code CREATE ROLE} of an existing role. Release 0.3.0 has another action for that. */
+    public boolean createsRole() {
+        return kind == Kind.ROLE
+                && option("action").filter(Set.of("replace", "reuse")::contains).isPresent();
     }
 
     /** Returns the options without those that describe the caller. */

@@ -42,5 +42,13 @@ public sealed interface Change {
      */
     record Statement(Target target, String sql, List<String> grantees) implements Change {}
 
+    /** Fails as the statement would, and changes nothing. */
+    record Trial(Statement statement) implements Change {
+        @Override
+        public Target target() {
+            return statement.target();
+        }
+    }
+
     record Disconnect(Target target) implements Change {}
 }

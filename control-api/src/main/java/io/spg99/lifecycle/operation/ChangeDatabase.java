@@ -46,6 +46,10 @@ final class ChangeDatabase {
             case Change.Stop stop -> databases.stop(found.id()).thenCompose(services::applied);
             case Change.Flags flags ->
                 setFlags(found, flags).thenApply(done -> Applied.of(found.row().shown()));
+            case Change.Trial trial ->
+                services.sharing()
+                        .tryOut(caller, found, trial.statement())
+                        .thenApply(done -> Applied.of(found.row().shown()));
             case Change.Statement statement ->
                 services.sharing()
                         .run(caller, found, statement)
@@ -69,6 +73,7 @@ final class ChangeDatabase {
                 !flags.allowsConnections().orElse(true)
                         ? Use.CLOSE
                         : flags.connectionLimit().equals(Optional.of(0)) ? Use.LOCK_OUT : Use.ALTER;
+            case Change.Trial trial -> Use.ALTER;
             case Change.Statement statement -> Use.ALTER;
             case Change.Disconnect disconnect -> Use.DISCONNECT;
         };

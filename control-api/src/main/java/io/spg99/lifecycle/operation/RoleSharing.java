@@ -9,9 +9,11 @@ import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.NewRoles;
 import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
+import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.settings.DatabaseSetting;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -49,22 +51,25 @@ public final class RoleSharing {
         return rows.named(databaseId, names)
                 .thenCompose(shared -> shared.size() == names.size()
                         ? completedStage(shared)
-                        : rows.isFromBranch(databaseId)
-                                .thenCompose(fromBranch -> {
-                                    if (fromBranch) {
-                                        throw new Refused(
-                                                Refused.Kind.FORBIDDEN,
-                                                "permission denied to share a role of this database",
-                                                Map.of(),
-                                                new Refused.Words(
-                                                        "",
-                                                        "It is a copy of a branch with a password of its own.",
-                                                        "Create the role in another database of the tenant."));
-                                    }
-                                    return services.require(Feature.SHARED_ROLES);
-                                })
+                        : requireMayShare(databaseId)
+                                .thenCompose(may -> services.require(Feature.SHARED_ROLES))
                                 .thenCompose(open -> sync(databaseId, new SharedRoles.Request(names, List.of())))
                                 .thenCompose(synced -> rows.named(databaseId, names)));
+    }
+
+    private CompletionStage<Void> requireMayShare(String databaseId) {
+        return rows.isFromBranch(databaseId).thenAccept(fromBranch -> {
+            if (fromBranch) {
+                throw new Refused(
+                        Refused.Kind.FORBIDDEN,
+                        "permission denied to share a role of this database",
+                        Map.of(),
+                        new Refused.Words(
+                                "",
+                                "It is a copy of a branch with a password of its own.",
+                                "Create the role in another database of the tenant."));
+            }
+        });
     }
 
     private CompletionStage<Void> sync(String databaseId, SharedRoles.Request request) {
@@ -78,7 +83,12 @@ public final class RoleSharing {
                 });
     }
 
-    /** Makes a role that a database has only received its own. The database must be awake. */
+    /**
+     * Makes a role that a database has only received its own. The database must be awake.
+     *
+     * @deprecated the database's agent does this after the commit of {@code CREATE ROLE}
+     */
+    @Deprecated
     public CompletionStage<Void> keep(String databaseId, String role) {
         return sync(databaseId, new SharedRoles.Request(List.of(), List.of(role)));
     }
@@ -122,10 +132,8 @@ public final class RoleSharing {
                                         .orElseGet(() -> completedStage(false))))
                 .thenAccept(allowed -> {
                     if (!allowed) {
-                        throw Refused.of(
-                                Refused.Kind.FORBIDDEN,
-                                "permission denied to copy database \""
-                                        + source.spec().name() + "\"");
+                        throw SessionRules.notOwner("permission denied to copy database \""
+                                + source.spec().name() + "\"");
                     }
                 });
     }
@@ -200,6 +208,30 @@ public final class RoleSharing {
                         : shareAndExecute(session, found, roles, statement.sql()));
     }
 
+    /** Runs the statement there and rolls it back. A new role stands in for each grantee that the database lacks. */
+    CompletionStage<?> tryOut(Caller caller, Found found, Change.Statement statement) {
+        if (!(caller instanceof Caller.Session session)) {
+            throw new IllegalArgumentException("only a session has statements");
+        }
+        String callerId = session.database().spec().databaseId();
+        return missing(found, statement.grantees())
+                .thenCompose(names -> rows.named(callerId, names)
+                        .thenCompose(shared ->
+                                shared.size() == names.size() ? completedStage(null) : requireMayShare(callerId))
+                        .thenApply(may -> names))
+                .thenCompose(names ->
+                        services.inDatabase(found.tenant(), found.row().spec(), other -> {
+                            other.execute("BEGIN");
+                            for (String name : names) {
+                                other.execute("CREATE ROLE " + quoted(name)
+                                        + (session.isTenant() ? "" : " ROLE " + quoted(session.role())));
+                            }
+                            execute(session, other, statement.sql());
+                            other.execute("ROLLBACK");
+                            return true;
+                        }));
+    }
+
     /** A role that the database has already is the one that the statement means. A branch gets no other. */
     private CompletionStage<List<String>> missing(Found found, List<String> names) {
         if (names.isEmpty()) {
@@ -239,12 +271,20 @@ public final class RoleSharing {
 
     private CompletionStage<Boolean> execute(Caller.Session caller, Found found, String sql) {
         return services.inDatabase(found.tenant(), found.row().spec(), session -> {
-            if (!caller.isTenant()) {
-                session.execute("SET ROLE \"" + caller.role().replace("\"", "\"\"") + '"');
-            }
-            session.execute(sql);
+            execute(caller, session, sql);
             return true;
         });
+    }
+
+    private static void execute(Caller.Session caller, OwnerSession session, String sql) throws SQLException {
+        if (!caller.isTenant()) {
+            session.execute("SET ROLE " + quoted(caller.role()));
+        }
+        session.execute(sql);
+    }
+
+    private static String quoted(String role) {
+        return '"' + role.replace("\"", "\"\"") + '"';
     }
 
     // ---- the setting shared_roles ----

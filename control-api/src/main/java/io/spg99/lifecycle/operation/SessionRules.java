@@ -51,6 +51,15 @@ public final class SessionRules {
                                 .contains("INHERIT true"));
     }
 
+    static Refused notOwner(String message) {
+        return new Refused(
+                Refused.Kind.FORBIDDEN,
+                message,
+                Map.of(),
+                new Refused.Words(
+                        "", "", "Do this as the database's owner, a direct member of it, or the tenant's user."));
+    }
+
     static Refused inUse(String database, String hint) {
         return new Refused(
                 Refused.Kind.IN_USE,

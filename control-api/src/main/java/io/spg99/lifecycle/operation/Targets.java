@@ -84,7 +84,7 @@ public record Targets(Catalog catalog) {
                                 .thenApply(Optional::isPresent))
                 .thenAccept(owns -> {
                     if (!owns) {
-                        throw Refused.of(Refused.Kind.FORBIDDEN, "must be owner of database " + name);
+                        throw SessionRules.notOwner("must be owner of database " + name);
                     }
                 });
     }

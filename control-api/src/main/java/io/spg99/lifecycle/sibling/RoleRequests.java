@@ -59,9 +59,17 @@ record RoleRequests(SiblingContext context) {
         String name = request.option("name").orElseThrow();
         return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
                 .orElseThrow()) {
-            case "create" -> sharesAll(database).thenCompose(all -> create(database, name, role, all));
+            // An older server would reset the role before its agent knows that the role is no longer shared.
+            case "create" -> throw exists(name, role);
+            case "replace" ->
+                received(database, name, role)
+                        .thenApply(shared -> SiblingAnswer.notice(
+                                "role \"" + name
+                                        + "\" was shared with this database, and is its own role after the commit",
+                                ""));
+            case "reuse" -> received(database, name, role).thenCompose(this::reuse);
             case "drop" ->
-                role.map(shared -> sharesAll(database).thenCompose(all -> drop(shared, all)))
+                role.map(shared -> sharesAll(database).thenCompose(all -> drop(database, shared, all)))
                         .orElseGet(() -> completedStage(SiblingAnswer.DONE));
             case "reassign" ->
                 role.map(shared -> reassign(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
@@ -72,24 +80,40 @@ record RoleRequests(SiblingContext context) {
         });
     }
 
-    private CompletionStage<SiblingAnswer> create(
-            Entry database, String name, Optional<SharedRole> role, boolean sharesAll) {
-        if (role.filter(shared -> shared.way() == SharedRole.Way.RECEIVED && !shared.everywhere())
-                        .isEmpty()
-                || sharesAll) {
-            boolean fromElsewhere =
-                    role.filter(shared -> shared.way() != SharedRole.Way.FIRST).isPresent();
-            throw new Refusal(
-                    DUPLICATE_OBJECT,
-                    "role \"" + name + "\" already exists",
-                    fromElsewhere
-                            ? "Another database of the tenant shares it. ALTER ROLE changes it in all of them."
-                            : "");
-        }
-        return sharing()
-                .keep(database.spec().databaseId(), name)
-                .thenApply(kept -> SiblingAnswer.notice(
-                        "role \"" + name + "\" was shared with this database, and is its own role from now on", ""));
+    /** Fails unless the database has only received the role, and could have one of its own instead. */
+    private CompletionStage<SharedRole> received(Entry database, String name, Optional<SharedRole> role) {
+        return sharesAll(database)
+                .thenApply(all -> role.filter(
+                                shared -> !all && shared.way() == SharedRole.Way.RECEIVED && !shared.everywhere())
+                        .orElseThrow(() -> exists(name, role)));
+    }
+
+    /** A script that drops a database and builds it again also creates the roles that the new one has inherited. */
+    private CompletionStage<SiblingAnswer> reuse(SharedRole role) {
+        return context.rows().withId(role.firstDatabaseId()).thenApply(first -> {
+            if (first.isPresent()) {
+                throw exists(role.name(), Optional.of(role));
+            }
+            return SiblingAnswer.notice(
+                    "role \"" + role.name() + "\" has come from a dropped database, and stays as it is", "");
+        });
+    }
+
+    private static Refusal exists(String name, Optional<SharedRole> role) {
+        boolean fromElsewhere =
+                role.filter(shared -> shared.way() != SharedRole.Way.FIRST).isPresent();
+        return new Refusal(
+                DUPLICATE_OBJECT,
+                "role \"" + name + "\" already exists",
+                fromElsewhere ? "Another database of the tenant shares it. ALTER ROLE changes it in all of them." : "");
+    }
+
+    /** The server knows best about its own database, whose owner the session's transaction may have changed. */
+    private CompletionStage<List<String>> othersOwnedBy(Entry database, SharedRole role) {
+        return rows().ownedBy(role.id())
+                .thenApply(owned -> owned.stream()
+                        .filter(name -> !name.equals(database.spec().name()))
+                        .toList());
     }
 
     private CompletionStage<Boolean> sharesAll(Entry database) {
@@ -101,20 +125,16 @@ record RoleRequests(SiblingContext context) {
 
     /** PostgreSQL would reassign all databases of the role. A change of another server could not be rolled back. */
     private CompletionStage<SiblingAnswer> reassign(Entry database, SharedRole role) {
-        return rows().ownedBy(role.id()).thenApply(owned -> {
-            List<String> others = owned.stream()
-                    .filter(name -> !name.equals(database.spec().name()))
-                    .toList();
-            return others.isEmpty()
-                    ? SiblingAnswer.DONE
-                    : SiblingAnswer.notice(
-                            "role \"" + role.name() + "\" keeps its other databases: " + RoleSharing.listed(others),
-                            "Run REASSIGN OWNED in each of them too.");
-        });
+        return othersOwnedBy(database, role)
+                .thenApply(others -> others.isEmpty()
+                        ? SiblingAnswer.DONE
+                        : SiblingAnswer.notice(
+                                "role \"" + role.name() + "\" keeps its other databases: " + RoleSharing.listed(others),
+                                "Run REASSIGN OWNED in each of them too."));
     }
 
     /** Elsewhere than in its first database or in a maintenance database, only that one database loses the role. */
-    private CompletionStage<SiblingAnswer> drop(SharedRole role, boolean sharesAll) {
+    private CompletionStage<SiblingAnswer> drop(Entry database, SharedRole role, boolean sharesAll) {
         if (role.way() != SharedRole.Way.FIRST && !sharesAll) {
             if (role.everywhere()) {
                 throw new Refusal(
@@ -125,7 +145,7 @@ record RoleRequests(SiblingContext context) {
             }
             return completedStage(SiblingAnswer.DONE);
         }
-        return rows().ownedBy(role.id()).thenApply(owned -> {
+        return othersOwnedBy(database, role).thenApply(owned -> {
             if (!owned.isEmpty()) {
                 throw new Refusal(
                         "2BP01",

@@ -47,10 +47,12 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
                         new Change.Flags(
                                 target, options.isTemplate(), options.allowsConnections(), options.connectionLimit())));
             }
-            case RUN ->
-                done(operations.change(
-                        caller,
-                        new Change.Statement(target, request.option("sql").orElseThrow(), request.grantees())));
+            case RUN -> {
+                Optional<String> check = request.option(SiblingRequest.CHECK);
+                Change.Statement statement = new Change.Statement(
+                        target, check.or(() -> request.option("sql")).orElseThrow(), request.grantees());
+                yield done(operations.change(caller, check.isPresent() ? new Change.Trial(statement) : statement));
+            }
             case DISCONNECT -> done(operations.change(caller, new Change.Disconnect(target)));
             case LIST, OPEN, ROLE, LIST_ROLES ->
                 throw new IllegalStateException("this request is no operation: kind=" + request.kind());

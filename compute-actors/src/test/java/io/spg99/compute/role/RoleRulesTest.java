@@ -1,0 +1,47 @@
+package io.spg99.compute.role;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.compute.role.RoleRules.Fate;
+import io.spg99.compute.role.RoleRules.InCatalog;
+import io.spg99.compute.role.RoleRules.Kind;
+import io.spg99.compute.role.RoleRules.Placement;
+import io.spg99.compute.role.SharedRole.Way;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RoleRulesTest {
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # role    | wanted     | ended      | lost
+            MISSING   | LOSES_MARK | LOSES_MARK | LOSES_MARK
+            OWN       | LOSES_MARK | LOSES_MARK | LOSES_MARK
+            SHARED    | STAYS      | IS_REMOVED | LOSES_MARK
+            LEFT_OVER | RETURNS    | STAYS      | STAYS
+            """)
+    void aMarkedRoleFollowsTheCatalog(Kind role, Fate wanted, Fate ended, Fate lost) {
+        assertEquals(wanted, RoleRules.fate(role, InCatalog.WANTED));
+        assertEquals(ended, RoleRules.fate(role, InCatalog.ENDED));
+        assertEquals(lost, RoleRules.fate(role, InCatalog.LOST));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # holder  | exists | in its first database | elsewhere
+            MISSING   | false  | CREATE                | CREATE
+            MISSING   | true   | RENAME                | RENAME
+            SHARED    | false  | MOVE_SHARED_ASIDE     | MOVE_SHARED_ASIDE
+            SHARED    | true   | MOVE_SHARED_ASIDE     | MOVE_SHARED_ASIDE
+            LEFT_OVER | false  | MOVE_LEFT_OVER_ASIDE  | MOVE_LEFT_OVER_ASIDE
+            LEFT_OVER | true   | MOVE_LEFT_OVER_ASIDE  | MOVE_LEFT_OVER_ASIDE
+            OWN       | false  | ADOPT_OWN             | HIDE
+            OWN       | true   | HIDE                  | HIDE
+            """)
+    void aSharedRoleGetsItsNameButNoOtherRolesObjects(
+            Kind holder, boolean exists, Placement first, Placement elsewhere) {
+        for (Way way : Way.values()) {
+            assertEquals(way == Way.FIRST ? first : elsewhere, RoleRules.placement(holder, exists, way), way::name);
+        }
+    }
+}

@@ -1189,6 +1189,7 @@ extern void scanner_finish(core_yyscan_t scanner);
 
 ENUM_TYPE(ProcessUtilityContext);
 #define PROCESS_UTILITY_TOPLEVEL 0
+#define PROCESS_UTILITY_SUBCOMMAND 3
 
 ENUM_TYPE(CommandTag);
 
@@ -1980,6 +1981,10 @@ typedef struct
 
 extern const FmgrBuiltin fmgr_builtins[];
 extern const uint16_t fmgr_builtin_oid_index[];
+
+typedef bool (*needs_fmgr_hook_type)(Oid function);
+
+extern needs_fmgr_hook_type needs_fmgr_hook;
 
 /*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
 

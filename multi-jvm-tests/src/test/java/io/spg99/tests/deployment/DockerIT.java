@@ -101,6 +101,11 @@ class DockerIT {
                 run("psql other -Atc 'SELECT datdba::regrole FROM pg_database WHERE datname = current_database()'"));
         assertEquals("wiki", run("PGPASSWORD=own psql -U wiki wiki -qAtc 'CREATE TABLE page (); SELECT user'"));
         assertEquals("5MB", run("PGPASSWORD=own psql -U wiki other -Atc 'SHOW work_mem'"));
+        // Only Debian's build has the JIT compiler, whose code must call the platform's versions of built-in functions.
+        assertEquals("t|t", run("""
+                PGOPTIONS='-c jit_above_cost=0' psql -Atc \
+                    "SELECT pg_jit_available(), pg_database_size('other') >= 0 FROM generate_series(1, 1)"
+                """));
         assertHas("\"7m\"", laptop.run("docker compose exec -T db spg99 db show demo/other -o json"));
         assertHas("password authentication failed", laptop.refusal(LOGIN + "PGPASSWORD=wrong psql -c ''"));
         assertEquals("1", run("docker compose exec -T db psql -U postgres app -Atc 'SELECT 1'"));

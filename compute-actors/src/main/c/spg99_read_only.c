@@ -195,11 +195,20 @@ matches(const char *name, const char *pattern)
     return strncmp(name, pattern, fixed) == 0 && (pattern[fixed] == '*' || name[fixed] == '\0');
 }
 
+/* With this parameter, spg99_session has replaced pg_cancel_backend, and refuses what a read-only session must not do. */
+static bool
+session_library_checks_cancel(void)
+{
+    const struct config_generic *signals = find_option("spg99.signals", false, true, ERROR);
+
+    return signals != NULL && (signals->flags & GUC_CUSTOM_PLACEHOLDER) == 0;
+}
+
 /* The name is reliable: these functions belong to a superuser, and only a superuser can define another one in C. */
 static void
 check_function(Oid function)
 {
-    char *name = get_func_name(function);
+    char *name = function == F_PG_CANCEL_BACKEND && session_library_checks_cancel() ? NULL : get_func_name(function);
 
     if (name == NULL)
         return;

@@ -4,7 +4,7 @@
  * Such a client gets its ID from its Gateway, and only that Gateway knows which backend the client uses. So a backend
  * that was opened with spg99.signals = on asks its own Gateway, with a ParameterStatus named spg99.signal:
  *
- *   TOKEN find|cancel|terminate ID
+ *   TOKEN find|cancel|cancel_reader|terminate ID
  *
  * The answer cannot use the same connection, where it would come behind the client's next requests. The Gateway sends
  * it in a login of its own, which ends after the authentication. The options of that login are
@@ -213,9 +213,37 @@ signal_client(FunctionCallInfo call, bool terminates)
     return true;
 }
 
+/*
+ * spg99_read_only leaves this function to us. A driver cancels its query on the read DSN from another such connection, so
+ * the Gateway allows that. A read-only session must disturb no other session.
+ */
+static Datum
+cancel_reader(int id)
+{
+    Answer answer = names_client(id) ? ask_gateway("find", id) : (Answer){CLIENT_UNKNOWN, 0};
+
+    if (answer.outcome == CLIENT_FOUND)
+    {
+        require_right_to_signal(answer.number, false);
+        answer = ask_gateway("cancel_reader", id);
+    }
+    if (answer.outcome != CLIENT_FOUND && errstart(ERROR, NULL))
+    {
+        errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION);
+        errmsg_internal("cannot execute pg_cancel_backend() in a read-only session");
+        errhint("A client of the read DSN can cancel only another such client that is in transaction mode.");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+    return true;
+}
+
 static Datum
 cancel_client(FunctionCallInfo call)
 {
+    const char *read_only = GetConfigOption("spg99.read_only", true, false);
+
+    if (read_only != NULL && strcmp(read_only, "on") == 0)
+        return cancel_reader((int) call->args[0].value);
     return signal_client(call, false);
 }
 

@@ -14,12 +14,14 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.postgresql.PGConnection;
 
 /** What a client of {@code read_dsn} sees, on the writer and on a replica. */
 @Slow
@@ -96,12 +98,45 @@ class ReadDsnIT {
         }
     }
 
+    private static String cancelOf(Connection target) throws SQLException {
+        return "SELECT pg_cancel_backend(%d)"
+                .formatted(target.unwrap(PGConnection.class).getBackendPID());
+    }
+
+    /** Knex enforces a timeout in this way. */
+    private void assertAnotherReaderCancels(Connection reader) throws SQLException {
+        FutureTask<SQLException> slow = new FutureTask<>(
+                () -> assertThrows(SQLException.class, () -> execute(reader, "SELECT pg_sleep(3600)")));
+        Thread.startVirtualThread(slow);
+        try (Connection other = reader("transaction")) {
+            Awaitility.await()
+                    .atMost(Limits.HANG)
+                    .pollInSameThread()
+                    .until(() ->
+                            slow.isDone() || !query(other, cancelOf(reader)).equals("t"));
+            assertEquals("57014", slow.resultNow().getSQLState());
+            assertCannotCancel(other, writer);
+        }
+    }
+
+    private static void assertCannotCancel(Connection caller, Connection target) {
+        assertEquals(
+                "25006",
+                assertThrows(SQLException.class, () -> execute(caller, cancelOf(target)))
+                        .getSQLState());
+    }
+
     @Test
     void givenNoReplica_thenTheWriterServesReadersAndNoneCanWrite() throws SQLException {
         try (Connection pooled = reader("transaction");
                 Connection dedicated = reader("session")) {
             assertCannotWrite(pooled);
             assertCannotWrite(dedicated);
+            assertAnotherReaderCancels(pooled);
+            try (Connection untrusted = DriverManager.getConnection(
+                    dev.jdbcUrl(name) + "&options=-c%20spg99.read_only=on", dev.user(), dev.password())) {
+                assertCannotCancel(untrusted, pooled);
+            }
 
             insert();
 
@@ -115,6 +150,7 @@ class ReadDsnIT {
             allowReplicas(1);
             awaitRecovery(reader, "t");
             assertCannotWrite(reader);
+            assertAnotherReaderCancels(reader);
             execute(reader, "SET work_mem = '7MB'");
 
             for (int rows = 1; rows <= 20; rows++) {

@@ -39,6 +39,8 @@ public final class SignalRelay {
     public enum Action {
         FIND,
         CANCEL,
+        /** A read-only session cancels, which finds only a client of the read DSN. */
+        CANCEL_READER,
         TERMINATE
     }
 

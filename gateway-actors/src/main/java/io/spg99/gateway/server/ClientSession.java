@@ -587,12 +587,14 @@ final class ClientSession extends ChannelInboundHandlerAdapter implements Pooled
     private CompletionStage<SignalRelay.Outcome> onSignal(SignalRelay.Signal signal) {
         if (state.is(Phase.JOINING)
                 || state.is(Phase.CLOSED)
-                || !pool.admin().context().databaseId().equals(signal.databaseId())) {
+                || !pool.admin().context().databaseId().equals(signal.databaseId())
+                || (signal.action() == SignalRelay.Action.CANCEL_READER
+                        && !pool.admin().context().readOnly())) {
             return CompletableFuture.completedStage(SignalRelay.Outcome.NOT_FOUND);
         }
         return switch (signal.action()) {
             case FIND -> CompletableFuture.completedStage(found(0));
-            case CANCEL -> cancel().thenApplyAsync(delivered -> found(0), pool.loop());
+            case CANCEL, CANCEL_READER -> cancel().thenApplyAsync(delivered -> found(0), pool.loop());
             case TERMINATE -> CompletableFuture.completedStage(found(terminateFrom(signal.server())));
         };
     }

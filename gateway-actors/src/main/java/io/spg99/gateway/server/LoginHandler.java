@@ -304,7 +304,8 @@ final class LoginHandler extends ByteToMessageDecoder {
                         "28P01",
                         message,
                         "Another tenant can have a role of this name too. Append a dot and your tenant's user to it, as in \""
-                                + user + ".tnt_...\".");
+                                + user
+                                + ".tnt_...\". In a branch, a role has its password only with --keep-passwords.");
     }
 
     private void onAuthenticated(ChannelHandlerContext ctx, Tenant known, byte[] serverFinal) {

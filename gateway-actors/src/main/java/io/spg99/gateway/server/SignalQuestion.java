@@ -28,7 +28,8 @@ final class SignalQuestion implements BackendConnection.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(SignalQuestion.class);
 
-    private static final Pattern QUESTION = Pattern.compile("([0-9]{1,20}) (find|cancel|terminate) ([0-9]{1,10})");
+    private static final Pattern QUESTION =
+            Pattern.compile("([0-9]{1,20}) (find|cancel|cancel_reader|terminate) ([0-9]{1,10})");
 
     /** The library has the same numbers. */
     private static final int GATEWAY_SILENT = 0;
@@ -64,6 +65,10 @@ final class SignalQuestion implements BackendConnection.Listener {
         }
         Action action = Action.valueOf(question.group(2).toUpperCase(Locale.ROOT));
         String prefix = "spg99.answer " + question.group(1) + " ";
+        if (action == Action.CANCEL_READER && !pool.readOnly()) {
+            new SignalQuestion(pool, asker, prefix + CLIENT_UNKNOWN + " 0").send();
+            return;
+        }
         pool.gateway()
                 .signal(new SignalRelay.Signal(
                         action, Integer.parseInt(question.group(3)), pool.databaseId(), asker.serverId()))

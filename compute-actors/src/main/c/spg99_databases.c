@@ -21,6 +21,7 @@ PG_MODULE_MAGIC;
 static ProcessUtility_hook_type next_utility;
 static planner_hook_type next_planner;
 static post_parse_analyze_hook_type next_analyze;
+static ClientAuthentication_hook_type next_authentication;
 
 static void
 databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
@@ -39,7 +40,7 @@ databases_utility(PlannedStmt *planned, const char *text, bool read_only_tree, P
             *completion = (QueryCompletion){GetCommandTagEnum("UPDATE"), alter != NULL};
         return;
     }
-    if (run_on_platform(planned, text, context == PROCESS_UTILITY_TOPLEVEL))
+    if (run_on_platform(planned, text, context))
         return;
     planned = check_role_statement(planned, context == PROCESS_UTILITY_TOPLEVEL);
     if (planned == NULL)
@@ -68,6 +69,21 @@ databases_planner(Query *query, const char *text, int options, ParamListInfo par
     return next_planner(query, text, options, parameters);
 }
 
+/* ReplacedRoles.java writes this file. */
+static void
+databases_authentication(Port *port, int status)
+{
+    if (next_authentication)
+        next_authentication(port, status);
+    if (access(psprintf("spg99_replaced_role.%u", get_role_oid(port->user_name, true)), F_OK) == 0 && errstart(FATAL, NULL))
+    {
+        errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION);
+        errmsg_internal("role \"%s\" cannot log in to this database yet", port->user_name);
+        errhint("An open or prepared transaction has locked a role, so the earlier role of this name still exists here.");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+}
+
 void
 _PG_init(void)
 {
@@ -83,4 +99,6 @@ _PG_init(void)
     planner_hook = databases_planner;
     next_analyze = post_parse_analyze_hook;
     post_parse_analyze_hook = databases_analyzed;
+    next_authentication = ClientAuthentication_hook;
+    ClientAuthentication_hook = databases_authentication;
 }

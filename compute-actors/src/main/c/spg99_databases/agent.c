@@ -254,6 +254,14 @@ ask_platform(Fields request)
     return answer;
 }
 
+void
+make_ascii(char *text, size_t length)
+{
+    for (size_t i = 0; i < length; i++)
+        if ((unsigned char) text[i] >= 0x80)
+            text[i] = '?';
+}
+
 const char *
 tell_platform(Fields request)
 {
@@ -263,6 +271,7 @@ tell_platform(Fields request)
 
     if (outcome != ANSWERED)
         return failures[outcome];
+    make_ascii(answer.bytes, answer.length);
     if (error_code(next_field(&rest)) != 0)
         return next_field(&rest);
     raise_message(&answer);

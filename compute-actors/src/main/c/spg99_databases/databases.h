@@ -44,6 +44,9 @@ Fields with_caller(Fields request);
 /* Sends such a request without raising an error. Returns why it has failed, or NULL. */
 const char *tell_platform(Fields request);
 
+/* A message after the commit must be ASCII, because a failed conversion to the client's encoding would end the server. */
+void make_ascii(char *text, size_t length);
+
 /* Removes and returns the first field. It is empty if none is left. */
 const char *next_field(Fields *fields);
 
@@ -72,7 +75,7 @@ const Sibling *sibling_with_oid(Oid oid);
 /*** statements.c ***/
 
 /* Returns false if this server has to run the statement. */
-bool run_on_platform(const PlannedStmt *planned, const char *text, bool top_level);
+bool run_on_platform(const PlannedStmt *planned, const char *text, ProcessUtilityContext context);
 
 void end_sessions_of(const char *database);
 

@@ -69,25 +69,30 @@ terminate(const Function *function, FunctionCallInfo call, const Sibling *siblin
     return sibling->managed;
 }
 
-/* The tenant's user has the same rights in each sibling as in this database. For another role, the result is unknown. */
+/*
+ * The tenant's user has the same rights in each sibling as in this database, and the current role has all rights in one
+ * that it manages. Otherwise the result is unknown.
+ */
 static Datum
 privilege(const Function *function, FunctionCallInfo call, const Sibling *sibling)
 {
     Datum *database = database_argument(function, call);
     Datum given = *database;
-    Datum role = call->args[0].value;
+    Datum named = call->args[0].value;
     Datum granted;
+    Oid role;
 
-    (void) sibling;
     *database = function->database == AS_OID ? MyDatabaseId : (Datum) cstring_to_text(get_database_name(MyDatabaseId));
     granted = function->original(call);
     /* The executor passes a constant argument only once for all rows. */
     *database = given;
-    if (!is_tenant(function->role == NO_ROLE    ? GetUserId()
-                   : function->role == ROLE_OID ? (Oid) role
-                                                : get_role_oid((const char *) role, true)))
-        call->isnull = true;
-    return granted;
+    role = function->role == NO_ROLE    ? GetUserId()
+           : function->role == ROLE_OID ? (Oid) named
+                                        : get_role_oid((const char *) named, true);
+    if (is_tenant(role))
+        return granted;
+    call->isnull = role != GetUserId() || !sibling->managed;
+    return true;
 }
 
 static Function functions[] = {{F_PG_DATABASE_SIZE_OID, size, NO_ROLE, AS_OID, NULL},

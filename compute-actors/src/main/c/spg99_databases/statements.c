@@ -316,8 +316,9 @@ run_after_commit(const PlannedStmt *planned, const char *text, const char *datab
 }
 
 bool
-run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
+run_on_platform(const PlannedStmt *planned, const char *text, ProcessUtilityContext context)
 {
+    const bool top_level = context == PROCESS_UTILITY_TOPLEVEL;
     const Node *statement = planned->utilityStmt;
     Intent intent = intent_of(statement);
     Fields request;
@@ -328,7 +329,8 @@ run_on_platform(const PlannedStmt *planned, const char *text, bool top_level)
     if (intent.kind == NULL || superuser())
         return false;
     require_right(&intent);
-    if (strcmp(intent.kind, "run") == 0 && IsInTransactionBlock(top_level))
+    /* A part of CREATE SCHEMA has the text of the whole statement, which must not run in the sibling. */
+    if (strcmp(intent.kind, "run") == 0 && IsInTransactionBlock(top_level) && context != PROCESS_UTILITY_SUBCOMMAND)
     {
         run_after_commit(planned, text, intent.database);
         return true;

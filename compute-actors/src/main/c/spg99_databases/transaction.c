@@ -38,10 +38,11 @@ static bool committed;
 void
 send_after_commit(Fields request, const char *command, const char *database, bool changes_owner)
 {
+    char *shown = MemoryContextStrdup(TopTransactionContext, database);
     Waiting next = {GetCurrentSubTransactionId(),
                     {MemoryContextAlloc(TopTransactionContext, request.length), request.length},
                     command,
-                    MemoryContextStrdup(TopTransactionContext, database),
+                    shown,
                     changes_owner};
 
     if (waiting_count == MAX_WAITING)
@@ -51,6 +52,7 @@ send_after_commit(Fields request, const char *command, const char *database, boo
     if (waiting == NULL)
         waiting = MemoryContextAlloc(TopTransactionContext, MAX_WAITING * sizeof(Waiting));
     memcpy(next.request.bytes, request.bytes, request.length);
+    make_ascii(shown, strlen(shown));
     waiting[waiting_count++] = next;
 }
 

@@ -328,9 +328,47 @@ class SharedRolesIT {
     }
 
     @Test
+    void givenALockOnADroppedRole_whenItsNameIsUsedAgain_thenTheNewRoleGetsNoneOfItsRights() throws SQLException {
+        tenant.execute("postgres", "CREATE USER web PASSWORD 'first'", "CREATE DATABASE shop");
+        tenant.execute("shop", "CREATE TABLE item AS SELECT 7", "GRANT SELECT ON item TO web");
+        try (Connection own = DriverManager.getConnection(dev.jdbcUrl("shop"), "web." + tenant.user(), "first");
+                Statement lock = own.createStatement()) {
+            lock.execute("BEGIN; ALTER ROLE web PASSWORD 'locked'");
+            tenant.execute("postgres", "DROP ROLE web; CREATE USER web PASSWORD 'second'");
+            assertEquals(DENIED, as("web", "second", "shop", "TABLE item"));
+        }
+
+        tenant.execute("shop", "GRANT SELECT ON item TO web");
+        assertEquals("7", as("web", "second", "shop", "TABLE item"));
+        try (Connection other = tenant.connect("shop");
+                Statement lock = other.createStatement()) {
+            lock.execute("BEGIN; ALTER ROLE web PASSWORD 'locked'");
+            tenant.execute("postgres", "DROP ROLE web; CREATE USER web PASSWORD 'third'");
+            assertEquals(NOT_PERMITTED, as("web", "third", "shop", "TABLE item"));
+        }
+        await().untilAsserted(() -> assertEquals(DENIED, as("web", "third", "shop", "TABLE item")));
+    }
+
+    @Test
+    void givenAGrantThatWaitsForTheCommit_thenOnlyItRunsInTheOtherDatabase_inAnyEncoding() throws SQLException {
+        tenant.execute("app", "CREATE DATABASE shop");
+        tenant.refused("25001", "app", "CREATE SCHEMA s CREATE TABLE t () GRANT CONNECT ON DATABASE shop TO PUBLIC");
+
+        String url = dev.jdbcUrl("app") + "&allowEncodingChanges=true";
+        try (Connection latin = DriverManager.getConnection(url, tenant.user(), tenant.password());
+                Statement statement = latin.createStatement()) {
+            statement.execute("SET client_encoding = LATIN1");
+            statement.execute(
+                    "BEGIN; CREATE ROLE U&\"\\0436\"; GRANT CONNECT ON DATABASE shop TO U&\"\\0436\"; COMMIT");
+        }
+        assertEquals("\u0436", tenant.query("shop", ROLES));
+    }
+
+    @Test
     void givenARoleWithCreatedb_whenItsDatabasesRefuseAnAddress_thenPostgresDoesToo() throws SQLException {
         tenant.execute("app", "CREATE USER web CREATEDB PASSWORD 'pw'");
         assertEquals(OK, as("web", "pw", "postgres", "CREATE DATABASE second"));
+        assertEquals("t", as("web", "pw", "postgres", "SELECT has_database_privilege('second', 'CONNECT')"));
 
         tenant.put("postgres", "{\"allowed_addresses\":[\"127.0.0.0/8\"]}");
         assertEquals(OK, as("web", "pw", "postgres"));

@@ -112,10 +112,9 @@ record RoleStatements(Connection agent, String tenantUser) {
 
     /** Returns the direct members other than the tenant's user. */
     List<Long> members(long group) throws SQLException {
-        String query = "SELECT DISTINCT member FROM pg_auth_members WHERE roleid = %d AND member <> %s::regrole";
-        return column(agent, query.formatted(group, literal(quote(tenantUser)))).stream()
-                .map(Long::valueOf)
-                .toList();
+        String query = "SELECT DISTINCT member FROM pg_auth_members WHERE roleid = %d AND member <> %s::regrole"
+                .formatted(group, literal(quote(tenantUser)));
+        return column(agent, query).stream().map(Long::valueOf).toList();
     }
 
     /** Ends a membership, whoever has granted it. */

@@ -192,6 +192,20 @@ final class RoleSync {
                 new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own())));
     }
 
+    /** Returns the OIDs of the shared roles whose names the catalog has given to others. {@link #apply} changes that. */
+    Set<Long> replaced() {
+        Map<String, String> idsByName = new HashMap<>();
+        wanted.roles().forEach(role -> idsByName.put(role.name(), role.id()));
+        Set<Long> oids = new HashSet<>();
+        local.oidsById().forEach((id, oid) -> {
+            if (local.roles().containsKey(oid)
+                    && !idsByName.getOrDefault(local.role(oid).name(), id).equals(id)) {
+                oids.add(oid);
+            }
+        });
+        return oids;
+    }
+
     /** Returns the IDs of this database's roles that the catalog lacks, after a crash or a recovery. */
     private Set<String> lostByCatalog() throws IOException {
         Set<String> ids = new HashSet<>(local.oidsById().keySet());

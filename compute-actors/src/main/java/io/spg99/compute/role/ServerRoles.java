@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -48,6 +49,7 @@ public final class ServerRoles {
     private final Optional<RoleCatalog> catalog;
     private final Server server;
     private final OsUser user;
+    private final ReplacedRoles replaced;
     private final ReentrantLock turn = new ReentrantLock();
 
     /** Completes when the libraries know how far the database shares roles. It never fails. */
@@ -69,6 +71,7 @@ public final class ServerRoles {
         this.catalog = catalog;
         this.server = server;
         this.user = user;
+        this.replaced = new ReplacedRoles(server.pgdata(), user);
     }
 
     Server server() {
@@ -176,7 +179,12 @@ public final class ServerRoles {
         }
     }
 
+    /** The lock that has stopped the first comparison usually belongs to a session that has ended with it. */
     private boolean sync(Connection agent, Request request) throws IOException, SQLException {
+        return compare(agent, request) || (replaced.hasClosedRoles() && compare(agent, request));
+    }
+
+    private boolean compare(Connection agent, Request request) throws IOException, SQLException {
         RoleCatalog port = catalog.orElseThrow();
         Optional<RoleSync> begun = Optional.empty();
         takeTurn();
@@ -191,7 +199,7 @@ public final class ServerRoles {
             begun = Optional.of(sync);
             sync.publish(request);
             tellLibraries(sync.sharing());
-            return apply(sync, local);
+            return apply(agent, sync, local);
         } catch (IOException | SQLException e) {
             setOutdated(true);
             throw e;
@@ -205,13 +213,20 @@ public final class ServerRoles {
     }
 
     /** A role that stays locked must not delay the changes of other logins. The node tries again later. */
-    private boolean apply(RoleSync sync, LocalRoles local) throws IOException {
+    private boolean apply(Connection agent, RoleSync sync, LocalRoles local) throws IOException, SQLException {
+        Set<Long> withLostNames = sync.replaced();
         try {
             sync.apply();
+            replaced.closeOnly(agent, Set.of());
             return true;
         } catch (SQLException e) {
             setOutdated(true);
             logFailure(e);
+            if (!agent.isClosed() && !agent.getAutoCommit()) {
+                agent.rollback();
+                agent.setAutoCommit(true);
+            }
+            replaced.closeOnly(agent, withLostNames);
             return false;
         } finally {
             if (local.marksChanged()) {

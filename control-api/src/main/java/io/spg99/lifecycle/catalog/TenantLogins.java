@@ -186,6 +186,7 @@ final class TenantLogins {
                         "role \"%s\" is not permitted to log in to database \"%s\"".formatted(role.pgUser(), database),
                         "The password is that of another database's role. To share that role, run GRANT CONNECT ON DATABASE there."
                                 + " If this database has its own role of that name, give that one a password instead."
+                                + " A branch has its parent's passwords only with --keep-passwords."
                                 + (database.equals(SiblingRows.POSTGRES) ? VISITORS : ""))));
     }
 

@@ -65,10 +65,11 @@ class SqlPage {
     this.host = host;
     /** The timeline on which the last run began. A restore gives the database another one. @type {string | undefined} */
     this.timeline = undefined;
-    this.path = `${pathOf({ tenant, name })}/sql`;
+    this.database = pathOf({ tenant, name });
+    this.path = `${this.database}/sql`;
     this.editor = new Editor(`${tenant}/${name}`, { run: () => this.run(), explain: () => this.explain() });
     this.queries = new KeptQueries(`${tenant}/${name}`);
-    this.export = new CsvExport(pathOf({ tenant, name }));
+    this.export = new CsvExport(this.database);
     this.readOnly = false;
     /** While something runs. @type {AbortController | undefined} */
     this.running = undefined;
@@ -167,7 +168,7 @@ class SqlPage {
 
   /** Only after something has run: then the database is awake, and used. */
   async loadSchema() {
-    const [columns] = await readCatalog(this.path, [{ query: SCHEMA }]).catch(() => []);
+    const [columns] = await readCatalog(this.database, [{ query: SCHEMA }]).catch(() => []);
     if (columns) {
       this.editor.setSchema(columns.map(({ table, column }) => [table, column]));
     }

@@ -31,6 +31,7 @@ import picocli.CommandLine.Spec;
             ReadersBench.class,
             RedoBench.class,
             RemoteBench.class,
+            ReplayBench.class,
             RolesBench.class,
             ScaleBench.class,
             StorageBench.class,

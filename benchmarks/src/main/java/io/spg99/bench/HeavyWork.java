@@ -74,7 +74,7 @@ final class HeavyWork {
         }
     }
 
-    private static ProcessorTime.Group processes(LocalPostgres server) throws IOException {
+    static ProcessorTime.Group processes(LocalPostgres server) throws IOException {
         String pid = Files.readAllLines(server.data().resolve("postmaster.pid")).getFirst();
         ProcessHandle postmaster = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
         return () -> Stream.concat(Stream.of(postmaster), postmaster.descendants())

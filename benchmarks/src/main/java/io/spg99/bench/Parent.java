@@ -11,6 +11,11 @@ interface Parent {
     /** Only a hang reaches it, also with many gigabytes. */
     Duration LIMIT = Duration.ofMinutes(20);
 
+    @FunctionalInterface
+    interface Check {
+        void run(Connection copy) throws SQLException;
+    }
+
     int accounts();
 
     Connection connect() throws SQLException;
@@ -21,7 +26,12 @@ interface Parent {
     void rest() throws SQLException;
 
     /** Makes a writable copy and reads a row from it. Returns how long that took, without the copy's removal. */
-    Duration copyToFirstRow() throws IOException, SQLException;
+    default Duration copyToFirstRow() throws IOException, SQLException {
+        return copyToFirstRow(copy -> {});
+    }
+
+    /** The same, with a check of the copy whose time does not count. */
+    Duration copyToFirstRow(Check check) throws IOException, SQLException;
 
     default void readRow(Connection copy) throws SQLException {
         PgBenchTables.readAccount(copy, accounts());

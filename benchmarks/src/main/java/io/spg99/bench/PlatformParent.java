@@ -114,10 +114,10 @@ final class PlatformParent implements Parent {
     }
 
     @Override
-    public Duration copyToFirstRow() throws IOException {
+    public Duration copyToFirstRow(Check check) throws IOException {
         long begin = System.nanoTime();
         JsonNode made = branch();
-        Duration taken = readFirstRow(made, begin);
+        Duration taken = readFirstRow(made, begin, check);
         delete(made);
         return taken;
     }
@@ -131,17 +131,19 @@ final class PlatformParent implements Parent {
         long begin = System.nanoTime();
         List<JsonNode> made = Parallel.map(moments, count, this::branch);
         Duration created = Duration.ofNanos(System.nanoTime() - begin);
-        List<Duration> read = Parallel.map(made, count, branch -> readFirstRow(branch, begin));
+        List<Duration> read = Parallel.map(made, count, branch -> readFirstRow(branch, begin, copy -> {}));
         made.forEach(this::delete);
         return new Batch(created, Collections.max(read));
     }
 
-    private Duration readFirstRow(JsonNode made, long begin) throws IOException {
+    private Duration readFirstRow(JsonNode made, long begin, Check check) throws IOException {
         String branch = made.path("name").asText();
         String[] login = URI.create(made.path("dsn").asText()).getUserInfo().split(":", 2);
         try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(branch), login[0], login[1])) {
             readRow(connection);
-            return Duration.ofNanos(System.nanoTime() - begin);
+            Duration taken = Duration.ofNanos(System.nanoTime() - begin);
+            check.run(connection);
+            return taken;
         } catch (SQLException e) {
             throw new IOException("cannot read the branch " + branch, e);
         }

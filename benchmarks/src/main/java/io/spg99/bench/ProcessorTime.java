@@ -39,9 +39,13 @@ final class ProcessorTime {
     static long of(Group group) throws IOException {
         long sum = 0;
         for (long pid : group.pids()) {
-            sum += own(pid) + ticks(pid, CUTIME) * TICK_NANOS;
+            sum += own(pid) + ofEndedChildren(pid);
         }
         return sum;
+    }
+
+    static long ofEndedChildren(long pid) throws IOException {
+        return ticks(pid, CUTIME) * TICK_NANOS;
     }
 
     @FunctionalInterface

@@ -17,10 +17,15 @@ final class StockParent implements Parent, AutoCloseable {
 
     /** @param directory its own, new */
     StockParent(Path directory, int accounts) throws IOException {
-        this.server = LocalPostgres.create(directory);
-        this.copy = directory.resolve("copy");
-        this.accounts = accounts;
+        this(LocalPostgres.create(directory), directory.resolve("copy"), accounts);
         server.start();
+    }
+
+    /** @param copy a new directory */
+    StockParent(LocalPostgres server, Path copy, int accounts) {
+        this.server = server;
+        this.copy = copy;
+        this.accounts = accounts;
     }
 
     /** Fails if {@code pg_basebackup} is missing or too old, which is better known before gigabytes are loaded. */
@@ -53,13 +58,15 @@ final class StockParent implements Parent, AutoCloseable {
     }
 
     @Override
-    public Duration copyToFirstRow() throws IOException, SQLException {
+    public Duration copyToFirstRow(Check check) throws IOException, SQLException {
         long begin = System.nanoTime();
         try (LocalPostgres backup = server.baseBackup(copy, LIMIT)) {
             backup.start();
             try (Connection connection = backup.connect()) {
                 readRow(connection);
-                return Duration.ofNanos(System.nanoTime() - begin);
+                Duration taken = Duration.ofNanos(System.nanoTime() - begin);
+                check.run(connection);
+                return taken;
             }
         } finally {
             FileTree.delete(copy);

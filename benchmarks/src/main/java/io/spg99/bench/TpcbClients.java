@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients that run pgbench's TPC-B transaction until they are closed. Unlike pgbench's own, they reconnect after an
- * error, as an application does.
+ * Clients that run pgbench's TPC-B transaction, or another one, until they are closed. Unlike pgbench's own, they
+ * reconnect after an error, as an application does.
  */
 final class TpcbClients implements AutoCloseable {
 
@@ -25,7 +25,14 @@ final class TpcbClients implements AutoCloseable {
     /** @param thinkTime how long a client waits after each commit */
     record Load(int count, Duration thinkTime) {}
 
+    /** The statements of a transaction, without its commit. */
+    @FunctionalInterface
+    interface Transaction {
+        void run(Connection connection, SplittableRandom random) throws SQLException;
+    }
+
     private final Parent database;
+    private final Transaction transaction;
     private final Duration thinkTime;
     private final List<Thread> threads;
 
@@ -38,8 +45,10 @@ final class TpcbClients implements AutoCloseable {
 
     private long lastCommit = System.nanoTime();
     private long longestPause;
+    private long commits;
 
-    private TpcbClients(Parent database, int clients, Duration thinkTime) {
+    private TpcbClients(Parent database, int clients, Duration thinkTime, Transaction transaction) {
+        this.transaction = transaction;
         this.thinkTime = thinkTime;
         this.database = database;
         this.errors = new AtomicIntegerArray(clients);
@@ -53,7 +62,11 @@ final class TpcbClients implements AutoCloseable {
 
     /** Returns when each client has committed. */
     static TpcbClients start(Parent database, Load clients) {
-        TpcbClients load = new TpcbClients(database, clients.count(), clients.thinkTime());
+        return start(database, clients, (connection, random) -> transact(connection, random, database.accounts()));
+    }
+
+    static TpcbClients start(Parent database, Load clients, Transaction transaction) {
+        TpcbClients load = new TpcbClients(database, clients.count(), clients.thinkTime(), transaction);
         load.threads.forEach(Thread::start);
         load.awaitCommits();
         return load;
@@ -120,7 +133,13 @@ final class TpcbClients implements AutoCloseable {
         return IntStream.range(0, errors.length()).map(errors::get).max().orElse(0);
     }
 
+    /** Returns the number of commits that the server has acknowledged. */
+    synchronized long commits() {
+        return commits;
+    }
+
     private synchronized void committed() {
+        commits++;
         long now = System.nanoTime();
         longestPause = Math.max(longestPause, now - lastCommit);
         lastCommit = now;
@@ -133,7 +152,8 @@ final class TpcbClients implements AutoCloseable {
                 connection.setAutoCommit(false);
                 while (!closed) {
                     long begin = System.nanoTime();
-                    transact(connection, random);
+                    transaction.run(connection, random);
+                    connection.commit();
                     committed();
                     begun.set(client, begin);
                     LockSupport.parkNanos(thinkTime.toNanos());
@@ -146,9 +166,9 @@ final class TpcbClients implements AutoCloseable {
         }
     }
 
-    private void transact(Connection connection, SplittableRandom random) throws SQLException {
-        int scale = PgBenchTables.scale(database.accounts());
-        int account = 1 + random.nextInt(database.accounts());
+    private static void transact(Connection connection, SplittableRandom random, int accounts) throws SQLException {
+        int scale = PgBenchTables.scale(accounts);
+        int account = 1 + random.nextInt(accounts);
         int teller = 1 + random.nextInt(10 * scale);
         int branch = 1 + random.nextInt(scale);
         int delta = random.nextInt(-5000, 5001);
@@ -157,7 +177,6 @@ final class TpcbClients implements AutoCloseable {
         execute(connection, "UPDATE pgbench_tellers SET tbalance = tbalance + ? WHERE tid = ?", delta, teller);
         execute(connection, "UPDATE pgbench_branches SET bbalance = bbalance + ? WHERE bid = ?", delta, branch);
         execute(connection, "INSERT INTO pgbench_history VALUES (?, ?, ?, ?, now())", teller, branch, account, delta);
-        connection.commit();
     }
 
     private static void execute(Connection connection, String sql, int... values) throws SQLException {

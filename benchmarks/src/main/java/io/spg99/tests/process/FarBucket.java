@@ -1,5 +1,6 @@
 package io.spg99.tests.process;
 
+import io.spg99.storage.object.S3ObjectStore;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -59,6 +60,11 @@ public final class FarBucket implements AutoCloseable {
     /** The same as lines for a node's file. */
     public String settings(String prefix) {
         return server.settings("http://127.0.0.1:" + proxy.port(), prefix);
+    }
+
+    /** Opens the objects of such a platform past the proxy, so the requests are neither delayed nor logged. */
+    public S3ObjectStore openDirectly(String prefix) {
+        return server.open(prefix);
     }
 
     /** Each request that arrives from now on waits this long. */

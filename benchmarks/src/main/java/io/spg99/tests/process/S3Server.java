@@ -1,5 +1,7 @@
 package io.spg99.tests.process;
 
+import io.spg99.storage.object.S3ObjectStore;
+import io.spg99.storage.object.S3Settings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -105,6 +107,15 @@ public final class S3Server implements AutoCloseable {
                 "SPG99_S3_PREFIX", prefix,
                 "SPG99_S3_ACCESS_KEY", USER,
                 "SPG99_S3_SECRET_KEY", password);
+    }
+
+    S3ObjectStore open(String prefix) {
+        return new S3ObjectStore(new S3Settings(
+                Optional.of(URI.create(endpoint)),
+                "us-east-1",
+                BUCKET,
+                prefix,
+                Optional.of(new S3Settings.Credentials(USER, password))));
     }
 
     @Override

@@ -150,6 +150,21 @@ enum SmallestForm {
             directory pause: median # ms, most # ms (# ms without a restore); whole restore: median # ms
             bucket pause: median # ms, most # ms (# ms without a restore); whole restore: median # ms
             # MB in object storage, # kB for each"""),
+    REPLAY(
+            Subject.COPIES,
+            "replay --size 1MB --load-size 1MB --seconds 0 --snapshots 1 --clients 1 --think-time 100",
+            """
+            replay of scattered updates: stock # MB/s, # blocks/s, # us of CPU for each block
+            replay of scattered updates: SPG99 # MB/s, # blocks/s, # us of CPU for each block
+            WAL in no snapshot: mean # MB, most # MB
+            uploads of scattered updates: # bytes for each byte of WAL
+            branch under load: SPG99 # ms, ratio #
+            crash under load: SPG99 # ms, ratio #
+            scan after a wake: SPG99 # ms, ratio #
+            replay of TPC-B: SPG99 # MB/s, # blocks/s, # us of CPU for each block
+            replay of bulk load: SPG99 # MB/s, # blocks/s, # us of CPU for each block
+            crash after a bulk load: SPG99 # ms, ratio #
+            all commits and sums were correct"""),
     TEMPLATE(Subject.COPIES, "template --sizes 1MB --rounds 1 --warm-up 0", """
             unchanged template stock # ms, SPG99 # ms, ratio #
             just after a commit stock # ms, SPG99 # ms, ratio #"""),

@@ -1,0 +1,361 @@
+package io.spg99.bench;
+
+import io.spg99.bench.ReplayBench.Part;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LocalPostgres;
+import io.spg99.tests.process.PostgresProcesses;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+
+/** The parts of {@link ReplayBench}. Each runs on the stock server, if there is one, and then on the demo database. */
+final class ReplayWork {
+
+    private static final String SCATTERED = "scattered updates";
+    private static final String TPCB = "TPC-B";
+    private static final String LOAD = "bulk load";
+    private static final String BRANCH = "branch under load";
+    private static final String CRASH = "crash under load";
+    private static final String LOAD_CRASH = "crash after a bulk load";
+    private static final String SCAN = "scan after a wake";
+    private static final String STOCK = "stock";
+    private static final String OURS = "SPG99";
+
+    private static final String FIRST_ROW = "SELECT (%s) FROM pgbench_branches WHERE bid = 1";
+
+    /** With less WAL than this, no snapshot is due. */
+    private static final long DUE_BYTES = 8 << 20;
+
+    /**
+     * @param duration  the least time of each load; zero also forces checkpoints
+     * @param snapshots the least number that a load measures
+     * @param clients   those of TPC-B
+     */
+    record Plan(Set<Part> parts, int scale, int loadScale, Duration duration, int snapshots, TpcbClients.Load clients) {
+
+        boolean has(Part... any) {
+            return Stream.of(any).anyMatch(parts::contains);
+        }
+    }
+
+    @FunctionalInterface
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private record Stock(LocalPostgres server, StockParent parent, PgBench pgbench) {}
+
+    private final DevProcess dev;
+    private final ObjectStore objects;
+    private final Plan plan;
+    private final PlatformParent database;
+    private final Optional<Stock> stock;
+
+    /** The stock server's last figure in each row. */
+    private final Map<String, Double> baselines = new HashMap<>();
+
+    /**
+     * @param server not started yet
+     * @param copy   a new directory for the stock server's copies
+     */
+    ReplayWork(DevProcess dev, ObjectStore objects, Optional<LocalPostgres> server, Path copy, Plan plan) {
+        int accounts = plan.scale() * PgBenchTables.ROWS_PER_SCALE;
+        this.dev = dev;
+        this.objects = objects;
+        this.plan = plan;
+        this.database = new PlatformParent(dev, dev.get("database"), accounts);
+        this.stock = server.map(
+                local -> new Stock(local, new StockParent(local, copy, accounts), new PgBench(STOCK, local.login())));
+    }
+
+    void start(String profile) throws Exception {
+        database.change("{\"size\": \"%s\", \"autoscale\": false}".formatted(profile));
+        dev.api().stop(dev.get("tenant"), dev.get("database"));
+        if (stock.isPresent()) {
+            stock.get().server().set("shared_buffers", HeavyWork.sharedBuffers(database));
+            stock.get().server().start();
+            if (plan.has(Part.BRANCH)) {
+                stock.get().parent().checkProgram();
+            }
+        }
+    }
+
+    void fill() throws Exception {
+        List<PgBench> sides = new ArrayList<>(List.of(database.pgbench()));
+        stock.ifPresent(side -> sides.add(side.pgbench()));
+        step("filling the tables", () -> CommonSteps.forEach(sides, sides.size(), side -> side.fill(plan.scale())));
+    }
+
+    /** Measures the parts that need the scattered updates. */
+    void scattered() throws Exception {
+        catchUp();
+        if (stock.isPresent()) {
+            scatteredOnStock(stock.get());
+        }
+        long before = commits(database);
+        TpcbClients client = scatter(database);
+        try (client) {
+            if (plan.has(Part.SCATTERED, Part.UPLOADS)) {
+                followSnapshots(SCATTERED, plan.has(Part.UPLOADS));
+            } else {
+                Thread.sleep(plan.duration());
+            }
+            if (plan.has(Part.BRANCH)) {
+                branch(OURS, database, client, before);
+            }
+            if (plan.has(Part.CRASH)) {
+                letClientRun();
+                crash(CRASH);
+            }
+        }
+        requireCommits(database, before + client.commits());
+        if (plan.has(Part.SCAN)) {
+            step("sleeping before the scan", database::rest);
+            print(SCAN, OURS, phase(SCAN, () -> scan(database)));
+        } else {
+            scan(database);
+        }
+    }
+
+    /** The crash comes first, because {@code pg_basebackup} makes a checkpoint. */
+    private void scatteredOnStock(Stock side) throws Exception {
+        side.parent().rest();
+        StockRecovery recovery = crashStock(side, SCATTERED, () -> scatter(side.parent()));
+        printStockReplay(SCATTERED, recovery);
+        if (plan.has(Part.CRASH)) {
+            print(CRASH, STOCK, recovery.away());
+        }
+        if (plan.has(Part.SCAN)) {
+            print(SCAN, STOCK, scan(side.parent()));
+        }
+        if (plan.has(Part.BRANCH)) {
+            long before = commits(side.parent());
+            try (TpcbClients client = scatter(side.parent())) {
+                branch(STOCK, side.parent(), client, before);
+            }
+        }
+        side.parent().rest();
+    }
+
+    private TpcbClients scatter(Parent parent) {
+        TpcbClients.Load one = new TpcbClients.Load(1, plan.clients().thinkTime());
+        return TpcbClients.start(parent, one, Ledger.scattered(parent.accounts()));
+    }
+
+    void tpcb() throws Exception {
+        catchUp();
+        if (stock.isPresent()) {
+            StockParent parent = stock.get().parent();
+            parent.rest();
+            printStockReplay(TPCB, crashStock(stock.get(), TPCB, () -> TpcbClients.start(parent, plan.clients())));
+            parent.rest();
+        }
+        long before = commits(database);
+        TpcbClients clients = TpcbClients.start(database, plan.clients());
+        try (clients) {
+            followSnapshots(TPCB, false);
+        }
+        requireCommits(database, before + clients.commits());
+        scan(database);
+    }
+
+    /** Replaces the tables that the other parts need. */
+    void load() throws Exception {
+        catchUp();
+        if (stock.isPresent()) {
+            Stock side = stock.get();
+            StockRecovery recovery = phase(LOAD + " on stock", () -> {
+                side.pgbench().load(plan.loadScale());
+                return StockRecovery.measure(side.server(), () -> {}, FIRST_ROW.formatted(1));
+            });
+            printStockReplay(LOAD, recovery);
+            print(LOAD_CRASH, STOCK, recovery.away());
+            requireLoad(side.parent());
+            side.parent().rest();
+        }
+        if (plan.has(Part.LOAD)) {
+            followLoad();
+            requireLoad(database);
+        }
+        if (plan.has(Part.LOADCRASH)) {
+            database.pgbench().load(plan.loadScale());
+            crash(LOAD_CRASH);
+            requireLoad(database);
+        }
+    }
+
+    private void followLoad() throws Exception {
+        try (SnapshotWatch watch = watch()) {
+            FutureTask<Void> load = new FutureTask<>(() -> {
+                database.pgbench().load(plan.loadScale());
+                return null;
+            });
+            step("snapshots of " + LOAD, () -> {
+                Thread.ofPlatform().daemon().start(load);
+                watch.until(load::isDone);
+                load.get();
+                watch.awaitCatchUp(DUE_BYTES);
+            });
+            printReplay(LOAD, watch);
+        }
+    }
+
+    private StockRecovery crashStock(Stock side, String work, Callable<TpcbClients> start) throws Exception {
+        long before = commits(side.parent());
+        try (TpcbClients clients = start.call()) {
+            StockRecovery recovery = phase(work + " on stock", () -> {
+                Thread.sleep(plan.duration());
+                return StockRecovery.measure(side.server(), clients::close, FIRST_ROW.formatted(1));
+            });
+            requireCommits(side.parent(), before + clients.commits());
+            scan(side.parent());
+            return recovery;
+        }
+    }
+
+    /** The first snapshot under the load is the warm-up. */
+    private void followSnapshots(String work, boolean uploads) throws Exception {
+        try (SnapshotWatch watch = watch()) {
+            step("warm-up of " + work, watch::awaitNewWal);
+            watch.restart();
+            step("snapshots of " + work, () -> watch.awaitSnapshots(plan.snapshots(), plan.duration()));
+            printReplay(work, watch);
+            if (uploads) {
+                System.out.printf("uploads of %s: %s%n", work, watch.describeUploads());
+            }
+        }
+    }
+
+    private SnapshotWatch watch() throws IOException, SQLException {
+        return new SnapshotWatch(dev, objects, plan.duration().isZero());
+    }
+
+    /** Lets the Pageserver finish what earlier parts have written. */
+    private void catchUp() throws Exception {
+        try (SnapshotWatch watch = watch()) {
+            step("waiting for the Pageserver", () -> watch.awaitCatchUp(DUE_BYTES));
+        }
+    }
+
+    /** Right after a snapshot or a branch, there would be unusually little WAL to replay. */
+    private void letClientRun() throws InterruptedException {
+        Thread.sleep(plan.duration().dividedBy(4));
+    }
+
+    /** @param before the commits before those of the client */
+    private void branch(String side, Parent parent, TpcbClients client, long before) throws Exception {
+        letClientRun();
+        long lag = DemoStatus.of(dev).snapshotLag();
+        long acknowledged = before + client.commits();
+        Duration took = phase(
+                BRANCH + " on " + side,
+                () -> parent.copyToFirstRow(copy -> {
+                    Ledger.requireCommits(copy, acknowledged);
+                    Ledger.requireBalance(copy, parent.accounts());
+                }));
+        print(BRANCH, side, took);
+        if (side.equals(OURS)) {
+            printLag(lag);
+        }
+    }
+
+    private void crash(String row) throws Exception {
+        DemoStatus before = DemoStatus.of(dev);
+        ProcessHandle postmaster = ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), before.id()))
+                .orElseThrow();
+        String firstRow = FIRST_ROW.formatted(CrashBench.laterGeneration(before.generation()));
+        Duration took = phase(row + " on " + OURS, () -> {
+            long began = System.nanoTime();
+            postmaster.destroyForcibly();
+            return CommonSteps.untilCommitted(
+                    began, Parent.LIMIT, () -> CommonSteps.executeAndClose(database.connect(), firstRow));
+        });
+        print(row, OURS, took);
+        printLag(before.snapshotLag());
+    }
+
+    /** Checks the accounts, and returns how long that took with the login. */
+    private static Duration scan(Parent parent) throws SQLException {
+        long began = System.nanoTime();
+        try (Connection connection = parent.connect()) {
+            Ledger.requireBalance(connection, parent.accounts());
+            return Duration.ofNanos(System.nanoTime() - began);
+        }
+    }
+
+    private void requireLoad(Parent parent) throws SQLException {
+        try (Connection connection = parent.connect()) {
+            Ledger.requireBalance(connection, plan.loadScale() * PgBenchTables.ROWS_PER_SCALE);
+        }
+    }
+
+    private static long commits(Parent parent) throws SQLException {
+        try (Connection connection = parent.connect()) {
+            return Ledger.commits(connection);
+        }
+    }
+
+    private static void requireCommits(Parent parent, long acknowledged) throws SQLException {
+        try (Connection connection = parent.connect()) {
+            Ledger.requireCommits(connection, acknowledged);
+        }
+    }
+
+    private static void step(String name, Step step) throws Exception {
+        phase(name, () -> {
+            step.run();
+            return step;
+        });
+    }
+
+    /** The two lines let a script start and stop a profiler. */
+    private static <T> T phase(String name, Callable<T> work) throws Exception {
+        System.out.println("# begin " + name);
+        long began = System.nanoTime();
+        T result = work.call();
+        System.out.printf("# end %s, after %.1f s%n", name, (System.nanoTime() - began) / 1e9);
+        return result;
+    }
+
+    private void printStockReplay(String work, StockRecovery recovery) {
+        print("replay of " + work, STOCK, recovery.replay());
+    }
+
+    private void printReplay(String work, SnapshotWatch watch) throws IOException {
+        print("replay of " + work, OURS, watch.cost());
+        System.out.printf("  %s%n  %s%n", watch.describeWork(), watch.describeLag());
+    }
+
+    private static void printLag(long bytes) {
+        System.out.printf("  %.1f MB of WAL were in no snapshot%n", bytes / 1e6);
+    }
+
+    private void print(String row, String side, ReplayCost cost) {
+        print(row, side, cost.describe(), cost.cpuMicrosPerBlock());
+    }
+
+    private void print(String row, String side, Duration time) {
+        print(row, side, time.toMillis() + " ms", time.toNanos() / 1e6);
+    }
+
+    private void print(String row, String side, String text, double figure) {
+        Double baseline = side.equals(STOCK) ? null : baselines.get(row);
+        if (side.equals(STOCK)) {
+            baselines.put(row, figure);
+        }
+        System.out.printf(
+                "%s: %s %s%s%n", row, side, text, baseline == null ? "" : ", ratio " + Ratio.text(figure, baseline));
+    }
+}

@@ -131,6 +131,7 @@ extern struct varlena *pg_detoast_datum(struct varlena *datum);
 #define ERRCODE_TRANSACTION_ROLLBACK 4              /* 40000 */
 #define ERRCODE_NOT_NULL_VIOLATION 33575106         /* 23502 */
 #define ERRCODE_UNDEFINED_OBJECT 67137668           /* 42704 */
+#define ERRCODE_WRONG_OBJECT_TYPE 151027844         /* 42809 */
 #define ERRCODE_INSUFFICIENT_RESOURCES 197          /* 53000 */
 #define ERRCODE_DISK_FULL 4293                      /* 53100 */
 #define ERRCODE_OUT_OF_MEMORY 8389                  /* 53200 */

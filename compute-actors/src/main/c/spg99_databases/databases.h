@@ -72,6 +72,9 @@ void define_list_parameter(void);
 const Sibling *sibling_named(const char *name);
 const Sibling *sibling_with_oid(Oid oid);
 
+/* The platform keeps this flag, because a sibling can change it. */
+bool is_own_database_template(void);
+
 /*** statements.c ***/
 
 /* Returns false if this server has to run the statement. */

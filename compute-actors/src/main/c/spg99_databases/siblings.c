@@ -9,6 +9,9 @@
 /* What the JSON adds to the text of each row. */
 #define OWNER_BYTES sizeof(",{\"datdba\":4294967295,")
 
+/* The list begins like this if this database is a template. */
+#define OWN_TEMPLATE "[{\"datistemplate\":true"
+
 /* One allocation holds the array and, after it, the texts. It is NULL before the first list. */
 static Sibling *siblings;
 static int count;
@@ -115,6 +118,12 @@ const Sibling *
 sibling_with_oid(Oid oid)
 {
     return oid < FIRST_SIBLING_OID ? NULL : find(oid, NULL);
+}
+
+bool
+is_own_database_template(void)
+{
+    return load() && strncmp(as_json, OWN_TEMPLATE, strlen(OWN_TEMPLATE)) == 0;
 }
 
 /* The empty object stands for this database, with the values of its own row. */

@@ -116,17 +116,62 @@ require_right(const Intent *intent)
                   GetUserNameFromId(tenant_user(), false)));
 }
 
-/* The tenant's user may also name a role that only a dropped database of the same name has had. */
-static void
-require_membership_in_owner(const CreatedbStmt *create)
+static bool
+is_listed(const char *database)
 {
-    for (int i = 0; !is_tenant(GetUserId()) && i < length_of(create->options); i++)
+    return is_local(database) || sibling_named(database) != NULL;
+}
+
+/* Returns NULL if the option is missing or DEFAULT. */
+static const char *
+option_of(const CreatedbStmt *create, const char *name)
+{
+    for (int i = 0; i < length_of(create->options); i++)
     {
         DefElem *option = element_of(create->options, i);
 
-        if (strcmp(option->defname, "owner") == 0 && option->arg != NULL)
-            check_can_set_role(GetUserId(), get_role_oid(defGetString(option), false));
+        if (strcmp(option->defname, name) == 0 && option->arg != NULL)
+            return defGetString(option);
     }
+    return NULL;
+}
+
+/*
+ * The tenant's user may also name a role that only a dropped database of the same name has had. The platform looks for
+ * that role last, but PostgreSQL reports an unknown owner before a taken name or an unknown template.
+ */
+static void
+require_owner(const CreatedbStmt *create)
+{
+    const char *owner = option_of(create, "owner");
+
+    if (owner == NULL)
+        return;
+    if (!is_tenant(GetUserId()))
+        check_can_set_role(GetUserId(), get_role_oid(owner, false));
+    else if (get_role_oid(owner, true) == 0 && (is_listed(create->dbname) || !is_listed(option_of(create, "template"))))
+        get_role_oid(owner, false);
+}
+
+/*
+ * OWNER TO and ALTER ROLE check their role before they look for the database. If that check fails, this server can run
+ * the statement to raise the error. A role that is unknown here may still exist in a listed sibling.
+ */
+static bool
+fails_on_its_role(const Node *statement, const char *database)
+{
+    const RoleSpec *role = statement->type == T_AlterOwnerStmt     ? AS(AlterOwnerStmt, statement)->newowner
+                           : statement->type == T_AlterRoleSetStmt ? AS(AlterRoleSetStmt, statement)->role
+                                                                   : NULL;
+    Oid oid;
+
+    if (role == NULL || role->roletype != ROLESPEC_CSTRING)
+        return false;
+    oid = get_role_oid(role->rolename, true);
+    if (oid == 0)
+        return is_former_name(role->rolename) || !is_listed(database);
+    return statement->type == T_AlterRoleSetStmt && oid != GetUserId() &&
+           !(has_createrole_privilege(GetUserId()) && is_admin_of_role(GetUserId(), oid));
 }
 
 static void
@@ -154,9 +199,7 @@ offer_roles(Fields *request, const Node *statement)
 static void
 describe_role(Fields *check, const RoleSpec *role, bool shares)
 {
-    Oid oid = role != NULL && role->roletype == ROLESPEC_CSTRING
-                  ? get_role_oid(role->rolename, !is_former_name(role->rolename))
-                  : 0;
+    Oid oid = role != NULL && role->roletype == ROLESPEC_CSTRING ? get_role_oid(role->rolename, true) : 0;
     const char *committed = oid == 0 ? NULL : committed_name(oid);
 
     if (oid == 0 || shares || (committed != NULL && strcmp(committed, role->rolename) == 0))
@@ -180,6 +223,20 @@ describe_roles(Fields *check, const Node *statement)
         describe_role(check, element_of(grant->grantees, i), grant->is_grant);
 }
 
+/* The sibling still has a role that the transaction has dropped or renamed. */
+static void
+refuse_former_grantees(const GrantStmt *grant)
+{
+    for (int i = 0; i < length_of(grant->grantees); i++)
+    {
+        const RoleSpec *role = element_of(grant->grantees, i);
+
+        if (role->roletype == ROLESPEC_CSTRING && is_former_name(role->rolename))
+            get_role_oid(role->rolename, false);
+    }
+}
+
+/* The checks have PostgreSQL's order. The platform refuses a rename, because only it knows whether the name is taken. */
 static void
 refuse_own_database(const Node *statement, const char *database)
 {
@@ -187,11 +244,10 @@ refuse_own_database(const Node *statement, const char *database)
         return;
     if (!object_ownercheck(DatabaseRelationId, MyDatabaseId, GetUserId()))
         fail(ERRCODE_INSUFFICIENT_PRIVILEGE, psprintf("must be owner of database %s", database), NULL);
+    if (statement->type == T_DropdbStmt && is_own_database_template())
+        fail(ERRCODE_WRONG_OBJECT_TYPE, "cannot drop a template database", NULL);
     if (statement->type == T_DropdbStmt)
         fail(ERRCODE_OBJECT_IN_USE, "cannot drop the currently open database",
-             "Connect to another database of the tenant, such as \"postgres\".");
-    if (statement->type == T_RenameStmt)
-        fail(ERRCODE_FEATURE_NOT_SUPPORTED, "current database cannot be renamed",
              "Connect to another database of the tenant, such as \"postgres\".");
 }
 
@@ -304,7 +360,9 @@ run_after_commit(const PlannedStmt *planned, const char *text, const char *datab
     add_option(&check, "command", psprintf("check of %s", command));
     add_option(&check, "check", sql);
     ask_platform(check);
-    /* The check takes the user for a member of each role that the sibling lacks. */
+    if (statement->type == T_GrantStmt)
+        refuse_former_grantees(AS(GrantStmt, statement));
+    /* The check takes the user for an administrator of each role that the sibling lacks. */
     if (statement->type == T_AlterOwnerStmt && !is_tenant(GetUserId()))
         check_can_set_role(GetUserId(), get_rolespec_oid(AS(AlterOwnerStmt, statement)->newowner, false));
     offer_roles(&request, statement);
@@ -329,6 +387,8 @@ run_on_platform(const PlannedStmt *planned, const char *text, ProcessUtilityCont
     if (intent.kind == NULL || superuser())
         return false;
     require_right(&intent);
+    if (!XactReadOnly && fails_on_its_role(statement, intent.database))
+        return false;
     /* A part of CREATE SCHEMA has the text of the whole statement, which must not run in the sibling. */
     if (strcmp(intent.kind, "run") == 0 && IsInTransactionBlock(top_level) && context != PROCESS_UTILITY_SUBCOMMAND)
     {
@@ -338,7 +398,7 @@ run_on_platform(const PlannedStmt *planned, const char *text, ProcessUtilityCont
     require_own_transaction(statement, &intent, top_level);
     refuse_own_database(statement, intent.database);
     if (statement->type == T_CreatedbStmt)
-        require_membership_in_owner(AS(CreatedbStmt, statement));
+        require_owner(AS(CreatedbStmt, statement));
     request = new_request(intent.kind, intent.database);
     add_options(&request, intent.options);
     if (statement->type == T_DropdbStmt && AS(DropdbStmt, statement)->missing_ok)

@@ -1,12 +1,14 @@
 package io.spg99.tests;
 
 import static io.spg99.tests.StockRoles.APP;
+import static io.spg99.tests.StockRoles.MANAGER;
 import static io.spg99.tests.StockRoles.POSTGRES;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.RoleStep.Query;
+import io.spg99.tests.StockRoles.Login;
 import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.sql.SQLException;
@@ -121,6 +123,47 @@ class RoleDifferentialIT {
         });
     }
 
+    @Test
+    void whenAnOwnersMemberActsOrTwoErrorsApply_thenTheOutcomesAreThoseOfOneServer() {
+        run(0, both -> {
+            both.take(RoleStep.of(
+                    both.asTenant(POSTGRES),
+                    "CREATE DATABASE blog OWNER bob",
+                    "GRANT ann, bob TO web; ALTER ROLE web CREATEDB"));
+            // The database blog lacks web, which therefore does not see it in pg_database.
+            both.take(RoleStep.of(
+                    new Login("web", "one", "shop"),
+                    "ALTER DATABASE shop RENAME TO blog",
+                    "ALTER DATABASE shop RENAME TO shop",
+                    "ALTER DATABASE shop RENAME TO wiki",
+                    "ALTER ROLE bob IN DATABASE wiki SET work_mem = '6MB'",
+                    "BEGIN; GRANT CREATE ON DATABASE blog TO web; ROLLBACK",
+                    "BEGIN; ALTER DATABASE blog OWNER TO ann; ROLLBACK",
+                    "BEGIN; GRANT CREATE ON DATABASE blog TO ann; COMMIT",
+                    "ALTER ROLE web IN DATABASE blog SET work_mem = '6MB'"));
+            both.take(RoleStep.of(
+                    new Login(MANAGER, "one", POSTGRES),
+                    "CREATE ROLE cy; ALTER ROLE cy IN DATABASE blog SET work_mem = '7MB'"));
+            both.take(RoleStep.of(
+                    both.asTenant(POSTGRES),
+                    "ALTER DATABASE wiki RENAME TO postgres",
+                    "CREATE DATABASE shop OWNER job",
+                    "CREATE DATABASE wiki OWNER job TEMPLATE wiki",
+                    "ALTER DATABASE wiki OWNER TO job",
+                    "ALTER ROLE job IN DATABASE wiki SET work_mem = '6MB'",
+                    "DROP ROLE cy; GRANT ALL ON DATABASE wiki TO cy",
+                    "DROP ROLE cy; GRANT ALL ON DATABASE blog TO cy",
+                    "DROP ROLE cy; ALTER DATABASE blog OWNER TO cy"));
+            both.take(RoleStep.of(
+                    both.asTenant("blog"),
+                    "ALTER DATABASE blog RENAME TO shop",
+                    "ALTER DATABASE blog IS_TEMPLATE true",
+                    "DROP DATABASE blog",
+                    "ALTER DATABASE blog IS_TEMPLATE false",
+                    "DROP DATABASE blog"));
+        });
+    }
+
     private void run(long seed, Steps steps) {
         long begin = System.nanoTime();
         try (RoleComparison both = new RoleComparison(dev, stock, seed, OUTCOMES)) {
@@ -129,10 +172,11 @@ class RoleDifferentialIT {
                 steps.take(both);
                 both.finish();
             } catch (SQLException | RuntimeException | AssertionError e) {
-                throw new AssertionError(
-                        "%s%n%s%nRepeat this with -Dspg99.seed=%d -D%s=%d"
-                                .formatted(e.getMessage(), both.history(), seed, STEPS, both.steps()),
-                        e);
+                String report = "%s%n%s%nRepeat this with -Dspg99.seed=%d -D%s=%d"
+                        .formatted(e.getMessage(), both.history(), seed, STEPS, both.steps());
+                // The test runner reports failures only after the last seed.
+                System.out.printf("[roles] seed %d FAILED: %s%n", seed, report);
+                throw new AssertionError(report, e);
             }
             System.out.printf(
                     "[roles] seed %d: %d steps in %d s%n",

@@ -27,7 +27,7 @@ record RenameDatabase(OperationServices services, String to) {
     /** Completes when the new name works at every Gateway and the old one is free. It stops the writer and the replicas. */
     CompletionStage<Done> rename(Caller caller, Target target) {
         Rights.require(caller, Use.RENAME);
-        DatabaseNames.require(caller, to);
+        DatabaseNames.requireValid(to);
         boolean repeated = caller instanceof Caller.Session session && session.repeated();
         return services.targets()
                 .tenant(caller, target.tenant())
@@ -40,6 +40,7 @@ record RenameDatabase(OperationServices services, String to) {
                             }
                             DatabaseRow database = found.orElseThrow(() -> Refused.noDatabase(target.database()))
                                     .row();
+                            DatabaseNames.require(caller, to);
                             if (taken.isPresent()) {
                                 throw Refused.nameTaken(to);
                             }

@@ -1,7 +1,9 @@
 package io.spg99.lifecycle.operation;
 
+import static io.spg99.lifecycle.job.OwnerSession.quoted;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRole;
 import io.spg99.compute.role.SharedRoles;
 import io.spg99.lifecycle.catalog.DatabaseRow;
@@ -171,8 +173,7 @@ public final class RoleSharing {
                                 creator.map(name -> named.stream()
                                         .filter(role -> role.name().equals(name))
                                         .findFirst()
-                                        .orElseThrow(() -> Refused.unavailable(
-                                                "the session's role has just been changed: try again"))
+                                        .orElseThrow(RoleSharing::roleHasChanged)
                                         .id()),
                                 templateId,
                                 fromBranch,
@@ -196,40 +197,105 @@ public final class RoleSharing {
 
     // ---- statements that run in another database ----
 
-    /** Runs the statement there, as the caller's role. A grantee that the database lacks is shared with it first. */
+    /** Runs the statement there, as the caller's role. The database first gets that role and the grantees, if it lacks them. */
     CompletionStage<?> run(Caller caller, Found found, Change.Statement statement) {
         if (!(caller instanceof Caller.Session session)) {
             throw new IllegalArgumentException("only a session has statements");
         }
-        return missing(found, statement.grantees())
+        return missing(session, found, statement)
                 .thenCompose(names -> publish(session.database().spec().databaseId(), names))
                 .thenCompose(roles -> roles.isEmpty()
                         ? execute(session, found, statement.sql())
                         : shareAndExecute(session, found, roles, statement.sql()));
     }
 
-    /** Runs the statement there and rolls it back. A new role stands in for each grantee that the database lacks. */
+    /** Runs the statement there and rolls it back. A new role stands in for each one that {@link #run} would share. */
     CompletionStage<?> tryOut(Caller caller, Found found, Change.Statement statement) {
         if (!(caller instanceof Caller.Session session)) {
             throw new IllegalArgumentException("only a session has statements");
         }
         String callerId = session.database().spec().databaseId();
-        return missing(found, statement.grantees())
+        return missing(session, found, statement)
                 .thenCompose(names -> rows.named(callerId, names)
                         .thenCompose(shared ->
                                 shared.size() == names.size() ? completedStage(null) : requireMayShare(callerId))
-                        .thenApply(may -> names))
-                .thenCompose(names ->
+                        .thenCompose(may -> standIns(session, found, names)))
+                .thenCompose(standIns ->
                         services.inDatabase(found.tenant(), found.row().spec(), other -> {
                             other.execute("BEGIN");
-                            for (String name : names) {
-                                other.execute("CREATE ROLE " + quoted(name)
-                                        + (session.isTenant() ? "" : " ROLE " + quoted(session.role())));
+                            for (String sql : standIns) {
+                                other.execute(sql);
                             }
                             execute(session, other, statement.sql());
                             other.execute("ROLLBACK");
                             return true;
                         }));
+    }
+
+    /** Returns the statements that create the missing roles. The caller's server checks its rights on the others. */
+    private CompletionStage<List<String>> standIns(Caller.Session session, Found found, List<String> missing) {
+        List<String> others = missing.stream()
+                .filter(name -> !name.equals(session.role()))
+                .map(name ->
+                        "CREATE ROLE " + quoted(name) + (session.isTenant() ? "" : " ADMIN " + quoted(session.role())))
+                .toList();
+        if (!missing.contains(session.role())) {
+            return completedStage(others);
+        }
+        return roleOf(session)
+                .thenCombine(
+                        rows.wanted(found.id()),
+                        (own, there) -> Stream.concat(
+                                        standIn(
+                                                own.orElseThrow(RoleSharing::roleHasChanged),
+                                                there.map(Wanted::roles).orElse(List.of())),
+                                        others.stream())
+                                .toList());
+    }
+
+    /** Returns the statements that create a role with its rights, and its memberships in any of these groups. */
+    private static Stream<String> standIn(SharedRole role, List<SharedRole> groups) {
+        String name = quoted(role.name());
+        Map<String, String> memberships = role.definition().groups();
+        return Stream.concat(
+                Stream.of(Stream.of("createdb", "createrole")
+                        .filter(role.definition()::is)
+                        .collect(Collectors.joining(" ", "CREATE ROLE " + name + " ", ""))),
+                groups.stream()
+                        .filter(group -> memberships.containsKey(group.id()))
+                        .map(group ->
+                                "GRANT %s TO %s WITH %s".formatted(quoted(group.name()), name, memberships.get(group.id()))));
+    }
+
+    private static Refused roleHasChanged() {
+        return Refused.unavailable("the session's role has just been changed: try again");
+    }
+
+    /** Returns those of the grantees and the caller that the database lacks. The caller may be only its owner's member. */
+    private CompletionStage<List<String>> missing(Caller.Session session, Found found, Change.Statement statement) {
+        if (session.isTenant()) {
+            return missing(found, statement.grantees());
+        }
+        List<String> names = Stream.concat(Stream.of(session.role()), statement.grantees().stream())
+                .distinct()
+                .toList();
+        return missing(found, names)
+                .thenCompose(missing -> missing.contains(session.role())
+                        ? completedStage(missing)
+                        : requireSameRole(session, found).thenApply(same -> missing));
+    }
+
+    /** The statement must not get the rights of another role that has the caller's name in that database. */
+    private CompletionStage<Void> requireSameRole(Caller.Session session, Found found) {
+        return roleOf(session).thenAcceptBoth(rows.named(found.id(), session.role()), (own, there) -> {
+            if (own.isEmpty() || !own.map(SharedRole::id).equals(there.map(SharedRole::id))) {
+                throw Refused.denied(
+                        "alter",
+                        "Database \"%s\" has another role named \"%s\"."
+                                .formatted(found.row().spec().name(), session.role()),
+                        "Do this as the database's owner or the tenant's user.");
+            }
+        });
     }
 
     /** A role that the database has already is the one that the statement means. A branch gets no other. */
@@ -256,7 +322,7 @@ public final class RoleSharing {
         List<String> ids = roles.stream().map(SharedRole::id).toList();
         return rows.share(found.id(), ids)
                 // This statement wakes the database again if it has fallen asleep meanwhile.
-                .thenCompose(shared -> execute(session, found, "SELECT"))
+                .thenCompose(shared -> services.inDatabase(found.tenant(), found.row().spec(), other -> other.hasRows("SELECT")))
                 .thenCompose(awake -> sync(found.id(), SharedRoles.Request.NONE))
                 .thenCompose(applied -> execute(session, found, sql))
                 .exceptionallyCompose(failure -> rows.unshare(found.id(), ids)
@@ -281,10 +347,6 @@ public final class RoleSharing {
             session.execute("SET ROLE " + quoted(caller.role()));
         }
         session.execute(sql);
-    }
-
-    private static String quoted(String role) {
-        return '"' + role.replace("\"", "\"\"") + '"';
     }
 
     // ---- the setting shared_roles ----

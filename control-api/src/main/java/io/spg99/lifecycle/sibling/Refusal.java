@@ -43,6 +43,10 @@ public final class Refusal extends RuntimeException {
         return new Refusal(UNKNOWN_DATABASE, "database \"" + database + "\" does not exist", "");
     }
 
+    static Refusal taken(String database) {
+        return new Refusal(DUPLICATE, "database \"" + database + "\" already exists", "");
+    }
+
     /** Returns the error that a session gets for the failure of any step. */
     public static Refusal of(Throwable failure) {
         return switch (Refused.cause(failure)) {
@@ -65,7 +69,7 @@ public final class Refusal extends RuntimeException {
                 new Refusal("42939", "database name \"" + subject + "\" is reserved", "Choose another name.");
             case FORBIDDEN -> as.apply(DENIED);
             case NOT_FOUND -> subject.isEmpty() ? as.apply(UNKNOWN_DATABASE) : unknown(subject);
-            case NAME_TAKEN -> new Refusal(DUPLICATE, "database \"" + subject + "\" already exists", "");
+            case NAME_TAKEN -> taken(subject);
             case PROTECTED -> denied(subject, words.detail(), words.hint());
             case UNKNOWN_ROLE -> as.apply("42704");
             case IS_TEMPLATE -> as.apply("42809");

@@ -159,6 +159,10 @@ public final class SiblingStatements {
                 repeated,
                 audit,
                 shared::set);
+        if (request.kind() == Kind.RENAME
+                && request.database().equals(database.spec().name())) {
+            return refuseOwnRename(caller, request.option("to").orElseThrow());
+        }
         if (!context.enabled() && !setsOwnTemplateFlag(request, database)) {
             String verb = action == Action.CREATE ? "create" : action == Action.DELETE ? "drop" : "alter";
             return refuse(caller, Refusal.denied(verb, TURNED_OFF, USE_THE_API));
@@ -167,6 +171,25 @@ public final class SiblingStatements {
                 .thenCompose(provided -> run(request, caller))
                 .thenApply(answer ->
                         shared.get().isEmpty() ? answer : RoleRequests.notice(shared.get(), request.database()));
+    }
+
+    /** PostgreSQL reports a taken name first. A session that may not see the other databases learns none of their names. */
+    private CompletionStage<SiblingAnswer> refuseOwnRename(Caller.Session caller, String to) {
+        boolean seesOthers =
+                context.enabled() && SessionRules.whyAlone(caller.database()).isEmpty();
+        return context.rows().named(caller.tenant().id(), to).thenCompose(holder -> {
+            boolean taken = StandardDatabases.NAMES.contains(to)
+                    || to.equals(caller.database().spec().name())
+                    || (seesOthers && holder.isPresent());
+            return refuse(
+                    caller,
+                    taken
+                            ? Refusal.taken(to)
+                            : new Refusal(
+                                    Refusal.NOT_SUPPORTED,
+                                    "current database cannot be renamed",
+                                    "Connect to another database of the tenant, such as \"postgres\"."));
+        });
     }
 
     /** An operation records its own refusals in the audit log. This is for those that come before it. */

@@ -74,7 +74,7 @@ record Column(String name, String type, String collation, boolean notNull, Strin
     }
 
     String definition() {
-        return TableName.quoted(name) + " " + type
+        return OwnerSession.quoted(name) + " " + type
                 + (collation.isEmpty() ? "" : " COLLATE " + collation)
                 + (isGenerated() ? " GENERATED ALWAYS AS (" + generation + ") STORED" : "")
                 + (notNull ? " NOT NULL" : "");

@@ -92,7 +92,7 @@ public final class TableCopy {
 
     private void create(List<Column> columns, String shown) throws SQLException {
         try {
-            target.execute("CREATE SCHEMA IF NOT EXISTS " + TableName.quoted(copy.schema()));
+            target.execute("CREATE SCHEMA IF NOT EXISTS " + OwnerSession.quoted(copy.schema()));
             target.execute(columns.stream()
                     .map(Column::definition)
                     .collect(Collectors.joining(", ", "CREATE TABLE " + copy.sql() + " (", ")")));
@@ -126,7 +126,7 @@ public final class TableCopy {
         }
         return columns.stream()
                 .filter(column -> !column.isGenerated())
-                .map(column -> TableName.quoted(column.name()))
+                .map(column -> OwnerSession.quoted(column.name()))
                 .collect(Collectors.joining(
                         ", ",
                         "SELECT ",

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.table;
 
+import static io.spg99.lifecycle.job.OwnerSession.quoted;
+
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.OwnerSession;
 import java.nio.charset.StandardCharsets;
@@ -80,9 +82,5 @@ record TableName(String schema, String name) {
 
     String sql() {
         return quoted(schema) + "." + quoted(name);
-    }
-
-    static String quoted(String identifier) {
-        return '"' + identifier.replace("\"", "\"\"") + '"';
     }
 }

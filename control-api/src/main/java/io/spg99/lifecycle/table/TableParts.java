@@ -92,7 +92,7 @@ record TableParts(OwnerSession source, OwnerSession target, TableName copy, Omis
                 .unusedWith(target, "_seq")
                 .sql();
         String literal = "'" + sequence.replace("'", "''") + "'";
-        String column = TableName.quoted(old.column());
+        String column = OwnerSession.quoted(old.column());
         String alter = "ALTER TABLE " + copy.sql() + " ALTER " + column;
         target.execute(
                 old.identity().isEmpty()

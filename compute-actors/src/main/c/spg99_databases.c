@@ -69,17 +69,20 @@ databases_planner(Query *query, const char *text, int options, ParamListInfo par
     return next_planner(query, text, options, parameters);
 }
 
-/* ReplacedRoles.java writes this file. */
+/* ClosedRoles.java writes this label. */
 static void
 databases_authentication(Port *port, int status)
 {
+    ObjectAddress role = {AuthIdRelationId, get_role_oid(port->user_name, true), 0};
+
     if (next_authentication)
         next_authentication(port, status);
-    if (access(psprintf("spg99_replaced_role.%u", get_role_oid(port->user_name, true)), F_OK) == 0 && errstart(FATAL, NULL))
+    if (role.objectId >= FirstNormalObjectId && GetSecurityLabel(&role, "spg99_closed") != NULL && errstart(FATAL, NULL))
     {
         errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION);
         errmsg_internal("role \"%s\" cannot log in to this database yet", port->user_name);
-        errhint("An open or prepared transaction has locked a role, so the earlier role of this name still exists here.");
+        errhint("The database may lack a change of its shared roles. An open or prepared transaction has locked a role, "
+                "or the control plane has not answered.");
         errfinish(__FILE__, __LINE__, __func__);
     }
 }

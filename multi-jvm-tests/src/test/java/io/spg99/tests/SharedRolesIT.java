@@ -197,6 +197,37 @@ class SharedRolesIT {
     }
 
     @Test
+    void givenALockedRole_whenRolesChange_thenNeitherTheWriterNorAReplicaGivesTheFormerRights() throws SQLException {
+        tenant.execute(
+                "postgres",
+                "CREATE ROLE readers",
+                "CREATE USER report PASSWORD 'pw' IN ROLE readers",
+                "CREATE USER web PASSWORD 'old'",
+                "CREATE USER other PASSWORD 'pw'",
+                "CREATE DATABASE shop");
+        tenant.put("shop", "{\"replicas\":1}");
+        tenant.execute("shop", "CREATE TABLE item AS SELECT 7", "GRANT SELECT ON item TO web, readers");
+        String onReplica = "SELECT pg_is_in_recovery() FROM item";
+        await().atMost(HANG).until(() -> as("web", "old", "shop.read", onReplica), "t"::equals);
+        tenant.execute("shop", "BEGIN; ALTER ROLE web CONNECTION LIMIT 5; PREPARE TRANSACTION 'lock'");
+
+        tenant.execute("postgres", "DROP ROLE web; CREATE USER web PASSWORD 'new'; REVOKE readers FROM report");
+
+        assertEquals(NOT_PERMITTED, as("web", "new", "shop", "TABLE item"));
+        assertEquals(NOT_PERMITTED, as("report", "pw", "shop", "TABLE item"));
+        String replayed = "SELECT pg_last_wal_replay_lsn() >= '%s'"
+                .formatted(tenant.query("shop", "SELECT pg_current_wal_lsn()"));
+        await().atMost(HANG).until(() -> as("other", "pw", "shop.read", replayed), "t"::equals);
+        // The replica's agent ends the pooled session of the dropped role at its next poll.
+        await().atMost(HANG).until(() -> as("web", "new", "shop.read", onReplica), NOT_PERMITTED::equals);
+
+        tenant.execute("shop", "ROLLBACK PREPARED 'lock'");
+        tenant.execute("postgres", "ALTER ROLE other CONNECTION LIMIT 5");
+        assertEquals(DENIED, as("web", "new", "shop", "TABLE item"));
+        assertEquals(DENIED, as("report", "pw", "shop", "TABLE item"));
+    }
+
+    @Test
     void givenAnInstallerThatUsesTemplate1_whenItCreatesARoleThere_thenAllDatabasesShareIt() throws SQLException {
         tenant.execute(
                 "template1",

@@ -1,5 +1,6 @@
 package io.spg99.compute.replica;
 
+import io.spg99.compute.role.ClosedRoles;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -21,11 +22,14 @@ public final class ReplayMonitor implements AutoCloseable {
 
     ReplayMonitor() {}
 
-    /** Returns the end of the last WAL record that the server has replayed. */
+    /** Returns the end of the last WAL record that the server has replayed. It ends the sessions of closed roles. */
     Lsn replayed(WriterAddress server) throws SQLException {
         try (Statement statement = statement(server);
-                ResultSet row = statement.executeQuery("SELECT pg_last_wal_replay_lsn()")) {
+                ResultSet row = statement.executeQuery("SELECT pg_last_wal_replay_lsn(), " + ClosedRoles.EXIST)) {
             row.next();
+            if (row.getBoolean(2)) {
+                ClosedRoles.endSessions(statement.getConnection());
+            }
             return Lsn.parse(row.getString(1));
         }
     }

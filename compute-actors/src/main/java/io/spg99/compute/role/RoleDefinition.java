@@ -51,6 +51,11 @@ public record RoleDefinition(Map<String, String> fields) {
         return Boolean.parseBoolean(fields.get(attribute));
     }
 
+    /** The Gateway can check only this kind of verifier. */
+    boolean hasUsablePassword() {
+        return fields.getOrDefault("password", "").startsWith("SCRAM-SHA-256$");
+    }
+
     Optional<String> get(String field) {
         return Optional.ofNullable(fields.get(field));
     }

@@ -1,6 +1,10 @@
 package io.spg99.compute.role;
 
-/** Decides what {@link RoleUpdate} does with one role of a server. The methods are pure. */
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Decides what a comparison with the catalog does with one role of a server. The methods are pure. */
 final class RoleRules {
 
     /** What a role of the server is. */
@@ -61,6 +65,29 @@ final class RoleRules {
                     case LOST -> Fate.LOSES_MARK;
                 };
         };
+    }
+
+    /**
+     * Whether the clients of another role, which the Gateway admits under this one's name, would become this role.
+     *
+     * @param id empty for a role that is not shared
+     * @param withItsName the ID of the shared role that has its name in the catalog
+     */
+    static boolean opensToOtherRole(Optional<String> id, RoleDefinition role, Optional<String> withItsName) {
+        return withItsName.isPresent()
+                && (id.isPresent() ? !id.equals(withItsName) : role.is("login") && !role.hasUsablePassword());
+    }
+
+    /**
+     * Whether the catalog has taken an attribute or a membership from a shared role.
+     *
+     * @param groups those that the database keeps
+     */
+    static boolean losesRights(RoleDefinition has, RoleDefinition wanted, Set<String> groups) {
+        return Stream.of("createdb", "createrole", "bypassrls").anyMatch(right -> has.is(right) && !wanted.is(right))
+                || has.groups().entrySet().stream()
+                        .anyMatch(group -> !groups.contains(group.getKey())
+                                || !group.getValue().equals(wanted.groups().get(group.getKey())));
     }
 
     /**

@@ -192,18 +192,27 @@ final class RoleSync {
                 new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own())));
     }
 
-    /** Returns the OIDs of the shared roles whose names the catalog has given to others. {@link #apply} changes that. */
-    Set<Long> replaced() {
-        Map<String, String> idsByName = new HashMap<>();
-        wanted.roles().forEach(role -> idsByName.put(role.name(), role.id()));
-        Set<Long> oids = new HashSet<>();
-        local.oidsById().forEach((id, oid) -> {
-            if (local.roles().containsKey(oid)
-                    && !idsByName.getOrDefault(local.role(oid).name(), id).equals(id)) {
-                oids.add(oid);
-            }
-        });
-        return oids;
+    /** Returns the OIDs of the roles that give a client more than the catalog does, until {@link #apply} succeeds. */
+    Set<Long> withTooManyRights() {
+        Map<String, SharedRole> byName = new HashMap<>();
+        Set<String> groups = new HashSet<>(LocalRoles.PREDEFINED);
+        for (SharedRole role : wanted.roles()) {
+            byName.put(role.name(), role);
+            groups.add(role.id());
+        }
+        Map<String, SharedRole> byId =
+                wanted.roles().stream().collect(Collectors.toMap(SharedRole::id, Function.identity()));
+        return local.roles().keySet().stream()
+                .filter(oid -> RoleRules.opensToOtherRole(
+                                local.idOf(oid),
+                                local.role(oid),
+                                Optional.ofNullable(byName.get(local.role(oid).name()))
+                                        .map(SharedRole::id))
+                        || local.idOf(oid)
+                                .map(byId::get)
+                                .filter(role -> RoleRules.losesRights(local.shared(oid), role.definition(), groups))
+                                .isPresent())
+                .collect(Collectors.toSet());
     }
 
     /** Returns the IDs of this database's roles that the catalog lacks, after a crash or a recovery. */

@@ -148,7 +148,7 @@ final class RoleUpdate {
     private void hide(long holder) throws SQLException {
         RoleDefinition own = local.role(holder);
         hidden.add(own.name());
-        if (!own.get("password").orElse("").startsWith("SCRAM-SHA-256$")) {
+        if (!own.hasUsablePassword()) {
             alter(holder, own.with("login", Optional.of("false")));
         }
     }

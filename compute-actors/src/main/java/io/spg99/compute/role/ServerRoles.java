@@ -7,7 +7,6 @@ import io.spg99.compute.role.RoleCatalog.Wanted;
 import io.spg99.compute.role.SharedRoles.Request;
 import io.spg99.compute.role.SharedRoles.Server;
 import io.spg99.storage.agent.AgentSession;
-import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.postgres.OsUser;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -49,7 +48,6 @@ public final class ServerRoles {
     private final Optional<RoleCatalog> catalog;
     private final Server server;
     private final OsUser user;
-    private final ReplacedRoles replaced;
     private final ReentrantLock turn = new ReentrantLock();
 
     /** Completes when the libraries know how far the database shares roles. It never fails. */
@@ -64,6 +62,11 @@ public final class ServerRoles {
     /** Whether the catalog has not answered in time. A new role could then log in as a dropped one of its name. */
     private volatile boolean unanswered;
 
+    /** Whether a comparison has found out which roles must be closed. It changes only within a turn. */
+    private volatile boolean checked;
+
+    private volatile boolean hasClosedRoles;
+
     /** Present from when the tenant's user exists. */
     private Optional<Path> socket = Optional.empty();
 
@@ -71,7 +74,6 @@ public final class ServerRoles {
         this.catalog = catalog;
         this.server = server;
         this.user = user;
-        this.replaced = new ReplacedRoles(server.pgdata(), user);
     }
 
     Server server() {
@@ -124,7 +126,10 @@ public final class ServerRoles {
         return socket.isPresent();
     }
 
-    /** Applies a newer version, and follows the catalog from now on. A failure does not prevent the start. Blocks. */
+    /**
+     * Applies a newer version, and follows the catalog from now on. If the comparison fails, the server starts without
+     * admitting the clients of shared roles. Blocks.
+     */
     public void serve(Path accepting) throws IOException {
         RoleSync.await(asked);
         if (!serveIfCurrent(accepting)) {
@@ -132,15 +137,28 @@ public final class ServerRoles {
                 socket = Optional.of(accepting);
                 unanswered = false;
             }
-            if (!isCurrent() || mayHaveSharedRoles(accepting)) {
-                syncQuietly(Request.NONE);
+            if ((!isCurrent() || needsCatalog(accepting)) && !syncQuietly(Request.NONE)) {
+                closeUnlessChecked(accepting);
             }
         }
     }
 
-    private static boolean mayHaveSharedRoles(Path accepting) {
+    private void closeUnlessChecked(Path accepting) throws IOException {
+        takeTurn();
+        try (Connection agent = AgentSession.open(accepting, AgentSession.DATABASE, OPTIONS, ANSWER_LIMIT)) {
+            if (!checked) {
+                ClosedRoles.closeUnchecked(agent, server.tenantUser());
+            }
+        } catch (SQLException e) {
+            throw new IOException("cannot close the roles that may be outdated: SQLSTATE " + e.getSQLState(), e);
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    private boolean needsCatalog(Path accepting) {
         try (Connection agent = AgentSession.open(accepting, ANSWER_LIMIT)) {
-            return RoleLogin.hasMarks(agent);
+            return ClosedRoles.hasUnchecked(agent, server.tenantUser());
         } catch (SQLException unknown) {
             return true;
         }
@@ -171,7 +189,7 @@ public final class ServerRoles {
      */
     public void syncChanges(Connection agent, Path accepting) throws IOException, SQLException {
         if (catalog.isEmpty()
-                || (sharesNothing() && LocalRoles.readMarks(agent).marks().isEmpty())) {
+                || (sharesNothing() && LocalRoles.readMarks(agent).marks().isEmpty() && !ClosedRoles.exist(agent))) {
             return;
         }
         try (Connection own = AgentSession.open(accepting, AgentSession.DATABASE, OPTIONS, ANSWER_LIMIT)) {
@@ -181,7 +199,7 @@ public final class ServerRoles {
 
     /** The lock that has stopped the first comparison usually belongs to a session that has ended with it. */
     private boolean sync(Connection agent, Request request) throws IOException, SQLException {
-        return compare(agent, request) || (replaced.hasClosedRoles() && compare(agent, request));
+        return compare(agent, request) || (hasClosedRoles && compare(agent, request));
     }
 
     private boolean compare(Connection agent, Request request) throws IOException, SQLException {
@@ -214,10 +232,12 @@ public final class ServerRoles {
 
     /** A role that stays locked must not delay the changes of other logins. The node tries again later. */
     private boolean apply(Connection agent, RoleSync sync, LocalRoles local) throws IOException, SQLException {
-        Set<Long> withLostNames = sync.replaced();
+        Set<Long> toClose = sync.withTooManyRights();
         try {
             sync.apply();
-            replaced.closeOnly(agent, Set.of());
+            ClosedRoles.openAll(agent);
+            hasClosedRoles = false;
+            checked = true;
             return true;
         } catch (SQLException e) {
             setOutdated(true);
@@ -226,7 +246,9 @@ public final class ServerRoles {
                 agent.rollback();
                 agent.setAutoCommit(true);
             }
-            replaced.closeOnly(agent, withLostNames);
+            ClosedRoles.closeOnly(agent, server.tenantUser(), toClose);
+            hasClosedRoles = !toClose.isEmpty();
+            checked = true;
             return false;
         } finally {
             if (local.marksChanged()) {

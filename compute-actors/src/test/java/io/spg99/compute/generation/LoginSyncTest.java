@@ -9,16 +9,27 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.generation.GenerationEvent.Logins;
+import io.spg99.compute.role.RoleCatalog;
+import io.spg99.compute.role.SharedRoles;
+import io.spg99.compute.role.Sharing;
+import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.safekeeper.WriterAddress;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -125,6 +136,90 @@ class LoginSyncTest {
     }
 
     @Test
+    void givenAWakeWithoutTheCatalog_thenNoClientOfASharedRoleGetsInUntilItAnswers() throws Exception {
+        execute("CREATE USER shared PASSWORD 'x'; CREATE USER own PASSWORD 'x'; CREATE USER silent");
+        run(
+                agent,
+                "CREATE SCHEMA spg99_roles; CREATE TABLE " + RoleLogin.MARKS + " (role, id, agreed) AS"
+                        + " SELECT 'shared'::regrole::oid, 'other/1', '{\"name\": \"shared\"}'");
+        stop();
+        SilentCatalog roles = new SilentCatalog();
+        ComputeNode node = database.node();
+        node.roles().use(roles);
+        WriterAddress writer = start(3, node);
+
+        assertEquals(List.of("28000", "own", "28000"), logInAs(writer, "shared", "own", "silent"));
+
+        roles.answers = true;
+        assertTrue(node.roles()
+                .sync(database.id, SharedRoles.Request.NONE)
+                .toCompletableFuture()
+                .get());
+        assertEquals(List.of("own", "silent"), logInAs(writer, "own", "silent"));
+    }
+
+    /** Returns each session's user, or the SQLSTATE of its refusal. */
+    private List<String> logInAs(WriterAddress writer, String... roles) {
+        List<String> outcomes = new ArrayList<>();
+        for (String role : roles) {
+            try (Connection client = TestClients.connect(writer, database.platform.gateway(), database.name, role)) {
+                outcomes.add(TestClients.ask(client, "SELECT session_user"));
+            } catch (SQLException refused) {
+                outcomes.add(String.valueOf(refused.getSQLState()));
+            }
+        }
+        return outcomes;
+    }
+
+    /** It has no shared role left, and fails until it {@link #answers}. */
+    private static final class SilentCatalog implements RoleCatalog {
+        private static final Status STATUS = new Status(Sharing.REPORTS, false, false, "", "1", "", Optional.empty());
+
+        volatile boolean answers;
+
+        private <T> CompletionStage<T> answer(T value) {
+            return answers
+                    ? CompletableFuture.completedStage(value)
+                    : CompletableFuture.failedStage(new SQLException("the catalog is down"));
+        }
+
+        @Override
+        public CompletionStage<Map<String, Status>> status(Collection<String> databaseIds) {
+            return answer(Map.of(databaseIds.iterator().next(), STATUS));
+        }
+
+        @Override
+        public CompletionStage<Optional<Wanted>> wanted(String databaseId) {
+            return answer(Optional.of(new Wanted(STATUS, List.of())));
+        }
+
+        @Override
+        public CompletionStage<Set<String>> known(Collection<String> roleIds) {
+            return answer(Set.of());
+        }
+
+        @Override
+        public CompletionStage<Boolean> beginSharing() {
+            return answer(true);
+        }
+
+        @Override
+        public CompletionStage<?> change(String databaseId, Changes changes) {
+            return answer(true);
+        }
+
+        @Override
+        public CompletionStage<?> applied(String databaseId, Applied applied) {
+            return answer(true);
+        }
+
+        @Override
+        public CompletionStage<?> announce(String tenantUser) {
+            return answer(true);
+        }
+    }
+
+    @Test
     void givenThousandsOfLogins_thenAllAreSentInMessagesThatFit_andTheRolesHaveALimit() throws Exception {
         // The longest names and verifiers.
         String verifier = "SCRAM-SHA-256$4096:" + "A".repeat(400) + "$" + "B".repeat(43) + "=:" + "C".repeat(43) + "=";
@@ -173,10 +268,15 @@ class LoginSyncTest {
     }
 
     private void start(int number) throws Exception {
-        generation = database.start(number);
+        start(number, database.node());
+    }
+
+    private WriterAddress start(int number, ComputeNode node) throws Exception {
+        generation = database.start(number, node);
         var writer = generation.configured().writer();
         owner = database.connect(writer);
         agent = AgentSession.open(writer.socket().orElseThrow());
+        return writer;
     }
 
     /** Answers the generation's batches until the statement has ended. Returns the statement's notices. */

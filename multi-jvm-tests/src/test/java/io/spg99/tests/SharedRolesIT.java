@@ -101,6 +101,10 @@ class SharedRolesIT {
     private void restore(String database, String point) {
         ApiClient.Answer answer = dev.api().post(tenant.path(database + "/restore"), "{\"at\":\"" + point + "\"}");
         assertEquals(2, answer.status() / 100, answer::toString);
+        awaitRestored(database);
+    }
+
+    private void awaitRestored(String database) {
         await().atMost(HANG)
                 .until(() -> !tenant.get(database).body().path("restoring").asBoolean(true));
     }
@@ -484,17 +488,30 @@ class SharedRolesIT {
 
     @Test
     void givenBranchesAndAnotherTenant_whenTheyChangeRoles_thenNothingReachesASharedDatabase() throws SQLException {
-        tenant.execute("postgres", "CREATE USER web PASSWORD 'old'", "CREATE DATABASE shop OWNER web");
+        tenant.execute(
+                "postgres",
+                "CREATE USER web PASSWORD 'old'; CREATE USER gone PASSWORD 'old'; CREATE USER locked PASSWORD 'old';"
+                        + " CREATE USER replaced PASSWORD 'old'",
+                "CREATE DATABASE shop OWNER web");
         sleep("shop");
-        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'pw'");
+        tenant.execute(
+                "postgres",
+                "ALTER ROLE web PASSWORD 'pw'; DROP ROLE gone, replaced; ALTER ROLE locked NOLOGIN;"
+                        + " CREATE USER replaced PASSWORD 'pw'");
         tenant.put("plain", "{\"from\":{\"database\":\"shop\"}}");
         tenant.put("kept", "{\"from\":{\"database\":\"shop\",\"keep_passwords\":true}}");
         tenant.put(
                 "masked",
                 "{\"from\":{\"database\":\"shop\",\"prepare\":\"ALTER ROLE web CREATEROLE PASSWORD 'script'\"}}");
         assertEquals(WRONG_PASSWORD, as("web", "pw", "plain"));
-        assertEquals(WRONG_PASSWORD, as("web", "old", "kept"));
-        assertEquals(OK, as("web", "pw", "kept"));
+        assertOnlyWebLogsIn("kept", "pw");
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'later'");
+        ApiClient.Answer reset = dev.api()
+                .post(tenant.path("kept/restore"), "{\"from\":{\"database\":\"shop\",\"keep_passwords\":true}}");
+        assertEquals(2, reset.status() / 100, reset::toString);
+        awaitRestored("kept");
+        assertOnlyWebLogsIn("kept", "later");
+        tenant.execute("postgres", "ALTER ROLE web PASSWORD 'pw'; DROP ROLE locked, replaced");
 
         for (String branch : List.of("plain", "kept", "masked")) {
             tenant.execute(
@@ -518,6 +535,14 @@ class SharedRolesIT {
         assertEquals(
                 "f",
                 as("web", "pw", "shop", "SELECT rolcreatedb OR rolcreaterole FROM pg_roles WHERE rolname = 'web'"));
+    }
+
+    private void assertOnlyWebLogsIn(String branch, String password) {
+        assertEquals(OK, as("web", password, branch));
+        assertEquals(WRONG_PASSWORD, as("replaced", "pw", branch));
+        for (String role : List.of("web", "gone", "locked", "replaced")) {
+            assertEquals(WRONG_PASSWORD, as(role, "old", branch), role);
+        }
     }
 
     @Test

@@ -420,6 +420,12 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<List<GenerationEvent.Login>> sharedLoginsOf(String databaseId) {
+        return sharedLoginsByIdOf(databaseId)
+                .thenApply(byId -> List.copyOf(byId.orElse(Map.of()).values()));
+    }
+
+    @Override
+    public CompletionStage<Optional<Map<String, GenerationEvent.Login>>> sharedLoginsByIdOf(String databaseId) {
         return SharedRoleRows.logins(sql, databaseId);
     }
 

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /** The shared roles of each database, and the changes that the databases' agents report. */
@@ -314,16 +315,21 @@ public final class SharedRoleRows {
                 .thenApply(found -> found.stream().findFirst());
     }
 
-    /** Returns the shared roles that can log in to the database. */
-    static CompletionStage<List<Login>> logins(Sql sql, String databaseId) {
-        return sql.query(
-                "SELECT definition ->> 'name', definition ->> 'password',"
-                        + " CASE WHEN until < '9999-01-01' THEN floor(greatest(extract(epoch FROM until), 0))::bigint END FROM ("
-                        + OF_DATABASE + "WHERE NOT " + IS_LISTED + " AND " + IS_NOT_HIDDEN + " AND "
-                        + LoginQuery.CAN_LOG_IN
-                        + ") r, LATERAL (SELECT (definition ->> 'valid_until')::timestamp AS until) validity ORDER BY 1",
-                RoleLogins::login,
-                databaseId);
+    /** Returns the shared roles that can log in to the database by their IDs, or empty if it is a branch that shares none. */
+    static CompletionStage<Optional<Map<String, Login>>> logins(Sql sql, String databaseId) {
+        String select = "SELECT definition ->> 'name', definition ->> 'password',"
+                + " CASE WHEN until < '9999-01-01' THEN floor(greatest(extract(epoch FROM until), 0))::bigint END, id FROM ("
+                + OF_DATABASE + "WHERE NOT " + IS_LISTED + " AND " + IS_NOT_HIDDEN + " AND " + LoginQuery.CAN_LOG_IN
+                + ") r, LATERAL (SELECT (definition ->> 'valid_until')::timestamp AS until) validity";
+        return sql.transaction(connection -> {
+            if (exists(connection, "SELECT FROM catalog.branch_password WHERE database_id = ?", databaseId)) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    query(connection, select, row -> Map.entry(row.getString(4), RoleLogins.login(row)), databaseId)
+                            .stream()
+                            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
+        });
     }
 
     /** Returns the shared role that owns each of these databases, by the database's ID. */

@@ -8,6 +8,8 @@ import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.OperationReport;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -87,6 +89,11 @@ public interface DatabaseCatalog {
     /** Returns the shared roles that can log in to a database. They are not among the saved logins. */
     default CompletionStage<List<GenerationEvent.Login>> sharedLoginsOf(String databaseId) {
         return CompletableFuture.completedStage(List.of());
+    }
+
+    /** Returns the same by the roles' IDs. It is empty for a branch with a password of its own, whose roles are all its own. */
+    default CompletionStage<Optional<Map<String, GenerationEvent.Login>>> sharedLoginsByIdOf(String databaseId) {
+        return CompletableFuture.completedStage(Optional.empty());
     }
 
     /** Returns those of a database's logins whose passwords were set in it, and did not come from a parent. */

@@ -18,7 +18,8 @@ import java.util.Optional;
  * @param notBefore the new timeline's WAL begins at or after this position, and always after the cut
  * @param build the PostgreSQL build that the new timeline moves to; empty if it keeps the source's
  * @param prepare present for a masked or schema-only branch
- * @param passwords for a reset: those that were set in the database, and that its roles get again
+ * @param passwords those that the roles get: for a reset the ones that were set in the database, and those of shared roles
+ * @param shared for a branch with passwords; empty if its parent can share no roles, and from an earlier release
  */
 public record SealRequest(
         TimelineId timeline,
@@ -30,7 +31,8 @@ public record SealRequest(
         TimelineOwner owner,
         Optional<String> build,
         Optional<Prepare> prepare,
-        List<RoleLogin> passwords) {
+        List<RoleLogin> passwords,
+        Optional<SharedLogins> shared) {
 
     /** With the longest verifiers and scripts, this many fit into a message between nodes. */
     public static final int MOST_PASSWORDS = 200;
@@ -38,6 +40,22 @@ public record SealRequest(
     public SealRequest {
         // An earlier release sends no list.
         passwords = List.copyOf(Objects.requireNonNullElse(passwords, List.of()));
+        shared = Objects.requireNonNullElse(shared, Optional.empty());
+    }
+
+    /** The seal treats shared roles like any others. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build,
+            Optional<Prepare> prepare,
+            List<RoleLogin> passwords) {
+        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, Optional.empty());
     }
 
     /** The seal sets no passwords. */
@@ -86,7 +104,12 @@ public record SealRequest(
     }
 
     public SealRequest withPasswords(List<RoleLogin> kept) {
-        return new SealRequest(timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept);
+        return new SealRequest(timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared);
+    }
+
+    public SealRequest withShared(SharedLogins logins) {
+        return new SealRequest(
+                timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, Optional.of(logins));
     }
 
     /**

@@ -6,6 +6,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.NativeLibrary;
@@ -37,6 +38,7 @@ import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
@@ -217,15 +219,19 @@ record SealReplay(
                 times.ended("indexes");
             }
             String databaseName = name.get();
-            SealStatements.Kept kept =
-                    new SealStatements(server.socket(), deadline).run(databaseName, request.contents());
+            SealStatements statements = new SealStatements(server.socket(), deadline);
+            SealStatements.Kept kept = statements.run(databaseName, request.contents());
+            if (request.shared().isPresent()) {
+                statements.removeOutdatedPasswords(request.shared().get());
+            }
             times.ended("sql");
             if (preparation.isPresent()) {
                 server.prepare(preparation.get());
                 times.ended("prepare");
             }
-            if (preparation.isPresent() || !request.passwords().isEmpty()) {
-                kept = new SealStatements(server.socket(), deadline).finishBranch(request.passwords());
+            if (preparation.isPresent() || !request.passwords().isEmpty() || request.shared().isPresent()) {
+                kept = statements.finishBranch(
+                        request.passwords(), request.shared().map(SharedLogins::ids).orElse(Map.of()));
             }
             server.shutDown();
             times.ended("shutdown");

@@ -10,6 +10,7 @@ import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.SealRequest.Contents;
+import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.snapshot.SealedLogins;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,7 +19,9 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.postgresql.PGConnection;
 
@@ -45,8 +48,13 @@ record SealStatements(Path socket, Duration limit) {
     private static final String DETACH_SUBSCRIPTIONS =
             "UPDATE pg_subscription SET subenabled = false, subslotname = NULL, subconninfo = ''";
 
-    private static final String SET_PASSWORD = "UPDATE pg_authid SET rolpassword = ?, rolvaliduntil = to_timestamp(?)"
-            + " WHERE rolname = ? AND NOT rolsuper";
+    private static final String SET_PASSWORD =
+            "UPDATE pg_authid SET rolpassword = ?, rolvaliduntil = to_timestamp(?) WHERE NOT rolsuper AND ";
+
+    private static final String MARKED = "oid IN (SELECT role FROM " + RoleLogin.MARKS + " WHERE %s)";
+
+    private static final String SHARED_LOGINS = "SELECT l.*, id FROM (" + RoleLogin.SELECT
+            + ") l JOIN pg_authid USING (rolname) JOIN " + RoleLogin.MARKS + " ON role = oid WHERE id <> ''";
 
     /** The new timeline lacks the WAL of the logical slots, and their consumers may have changes that it lacks. */
     private static final String DROP_SLOTS = "DROP SCHEMA IF EXISTS spg99_slots CASCADE";
@@ -106,7 +114,7 @@ record SealStatements(Path socket, Duration limit) {
             return new Kept(
                     keepsPrepared ? prepared.stream().limit(MOST_LISTED).toList() : List.of(), logins(agent, logins));
         } catch (SQLException e) {
-            throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
+            throw failed(e);
         }
     }
 
@@ -122,20 +130,56 @@ record SealStatements(Path socket, Duration limit) {
         }
     }
 
-    /** Sets the passwords of those roles that exist. Reads the logins again, which a script may also have changed. Blocks. */
-    Kept finishBranch(List<RoleLogin> passwords) throws IOException {
+    /** Removes the passwords of all shared roles, unless they can log in exactly as in the parent now. Blocks. */
+    void removeOutdatedPasswords(SharedLogins now) throws IOException {
+        try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit)) {
+            if (!RoleLogin.hasMarks(agent)) {
+                return;
+            }
+            Map<String, RoleLogin> stored = new HashMap<>();
+            Statements.rows(agent, SHARED_LOGINS, row -> Map.entry(row.getString(4), RoleLogin.of(row)))
+                    .forEach(login -> stored.put(login.getKey(), login.getValue()));
+            if (!SharedLogins.digestOf(stored).equals(now.digest())) {
+                execute(agent, "UPDATE pg_authid SET rolpassword = NULL WHERE " + MARKED.formatted("id <> ''"));
+            }
+        } catch (SQLException e) {
+            throw failed(e);
+        }
+    }
+
+    /**
+     * Sets the passwords of those roles that exist. Reads the logins again, which a script may also have changed. Blocks.
+     *
+     * @param sharedIds a shared role is found by its ID, because an earlier role may still have its name
+     */
+    Kept finishBranch(List<RoleLogin> passwords, Map<String, String> sharedIds) throws IOException {
         try (Connection agent = AgentSession.open(socket, AgentSession.DATABASE, OPTIONS, limit);
-                PreparedStatement update = agent.prepareStatement(SET_PASSWORD)) {
+                PreparedStatement byName = agent.prepareStatement(SET_PASSWORD + "rolname = ?");
+                PreparedStatement byId = agent.prepareStatement(SET_PASSWORD + MARKED.formatted("id = ?"))) {
+            boolean hasMarks = RoleLogin.hasMarks(agent);
             for (RoleLogin login : passwords) {
-                update.setString(1, login.verifier());
-                update.setObject(2, login.validUntil().orElse(null), Types.BIGINT);
-                update.setString(3, login.role());
-                update.executeUpdate();
+                String id = sharedIds.get(login.role());
+                if (id == null) {
+                    setPassword(byName, login, login.role());
+                } else if (hasMarks) {
+                    setPassword(byId, login, id);
+                }
             }
             return new Kept(List.of(), logins(agent, RoleLogin.SELECT));
         } catch (SQLException e) {
-            throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
+            throw failed(e);
         }
+    }
+
+    private static void setPassword(PreparedStatement update, RoleLogin login, String key) throws SQLException {
+        update.setString(1, login.verifier());
+        update.setObject(2, login.validUntil().orElse(null), Types.BIGINT);
+        update.setString(3, key);
+        update.executeUpdate();
+    }
+
+    private static IOException failed(SQLException cause) {
+        return new IOException("a statement of the seal failed: " + cause.getMessage(), cause);
     }
 
     private static Optional<List<RoleLogin>> logins(Connection connection, String select) throws SQLException {

@@ -315,10 +315,13 @@ public final class Restoration {
                         || groupMove(database).isPresent()
                 ? Optional.empty()
                 : Optional.of(database.spec().databaseId());
+        Optional<String> source =
+                database.timelines().restoring().map(restore -> restore.from().source().databaseId());
         advance(Trigger.SEAL);
         awaited = Optional.of(request.timeline());
         actor.pipe(
                 () -> Seals.keepingOwnPasswords(actor, request)
+                        .thenCompose(withOwn -> Seals.withSharedLogins(actor, withOwn, source))
                         .thenCompose(complete -> Seals.make(actor, complete, loginsOf))
                         .thenCompose(result ->
                                 loginsOf.isPresent() && request.build().isEmpty()

@@ -123,7 +123,8 @@ public final class Creation {
             quorum.create(database.made());
         } else if (from.isPresent()) {
             Optional<String> parent = Optional.of(from.get().source().databaseId());
-            requests.ask(() -> Seals.make(actor, SealPlans.branch(database, timeline, from.get()), parent));
+            requests.ask(() -> Seals.withSharedLogins(actor, SealPlans.branch(database, timeline, from.get()), parent)
+                    .thenCompose(request -> Seals.make(actor, request, parent)));
         } else {
             requests.ask(() -> actor.services().timelines().make(timeline));
         }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.compute.generation.GenerationEvent.Login;
+import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.SealResult;
@@ -9,8 +10,13 @@ import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.safekeeper.TimelineBase;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,29 +37,47 @@ public final class Seals {
     public static CompletionStage<SealResult> make(
             DatabaseContext actor, SealRequest request, Optional<String> loginsOf) {
         Optional<String> compared = loginsOf.filter(id -> request.contents() != SealRequest.Contents.BRANCH);
-        return compared.map(actor.services().catalog()::sharedLoginsOf)
-                .orElseGet(() -> CompletableFuture.completedStage(List.of()))
-                .thenCompose(shared -> actor.histories()
-                        .seal(withSharedPasswords(request, shared))
-                        .thenCompose(answer -> switch (answer) {
-                            case HistoryAnswer.SealRefused refused ->
-                                CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
-                            case HistoryAnswer.SealMade made ->
-                                compared.map(id -> compare(actor, made.sealed(), id, shared))
-                                        .orElseGet(() -> CompletableFuture.completedStage(
-                                                result(actor, made.sealed(), List.of(), List.of())));
-                        }));
+        return actor.histories().seal(request).thenCompose(answer -> switch (answer) {
+            case HistoryAnswer.SealRefused refused ->
+                CompletableFuture.completedStage(new SealResult.Refused(refused.reason()));
+            case HistoryAnswer.SealMade made ->
+                compared.map(id -> compare(actor, made.sealed(), id, request.contents()))
+                        .orElseGet(() ->
+                                CompletableFuture.completedStage(result(actor, made.sealed(), List.of(), List.of())));
+        });
     }
 
-    /** A parent that sleeps may still have a shared role's old password. */
-    private static SealRequest withSharedPasswords(SealRequest request, List<Login> shared) {
-        if (request.contents() != SealRequest.Contents.BRANCH_WITH_PASSWORDS || shared.isEmpty()) {
-            return request;
+    /**
+     * Adds the present logins of the parent's shared roles to the request for a branch with passwords. A parent that sleeps
+     * may still have a role that was dropped or locked, or its old password. Other requests stay the same.
+     */
+    public static CompletionStage<SealRequest> withSharedLogins(
+            DatabaseContext actor, SealRequest request, Optional<String> parentId) {
+        if (request.contents() != SealRequest.Contents.BRANCH_WITH_PASSWORDS) {
+            return CompletableFuture.completedStage(request);
         }
-        return request.withPasswords(
-                Stream.concat(request.passwords().stream(), shared.stream().map(Seals::roleLogin))
-                        .limit(SealRequest.MOST_PASSWORDS)
-                        .toList());
+        return actor.services()
+                .catalog()
+                .sharedLoginsByIdOf(parentId.orElseThrow())
+                .thenApply(shared -> shared.map(byId -> withShared(request, byId)).orElse(request));
+    }
+
+    /** The passwords that the request has already take precedence. */
+    private static SealRequest withShared(SealRequest request, Map<String, Login> shared) {
+        Map<String, RoleLogin> byId = new HashMap<>();
+        shared.forEach((id, login) -> byId.put(id, roleLogin(login)));
+        List<RoleLogin> passwords = new ArrayList<>(request.passwords());
+        Set<String> own = passwords.stream().map(RoleLogin::role).collect(Collectors.toSet());
+        List<Map.Entry<String, RoleLogin>> sent = byId.entrySet().stream()
+                .filter(role -> !own.contains(role.getValue().role()))
+                .sorted(Comparator.comparing(role -> role.getValue().role()))
+                .limit(SealRequest.MOST_PASSWORDS - passwords.size())
+                .toList();
+        // These come first, because a renamed role still has its old name there, under which it may have an own password.
+        passwords.addAll(0, sent.stream().map(Map.Entry::getValue).toList());
+        Map<String, String> ids =
+                sent.stream().collect(Collectors.toMap(role -> role.getValue().role(), Map.Entry::getKey));
+        return request.withPasswords(passwords).withShared(new SharedLogins(SharedLogins.digestOf(byId), ids));
     }
 
     /** Adds the roles that can log in now, and cannot on the sealed timeline. */
@@ -95,20 +119,25 @@ public final class Seals {
         return new RoleLogin(login.role(), login.verifier(), login.validUntil());
     }
 
-    /** A shared role has its present password on every timeline, so nothing brings it back. */
+    /** A role that stays shared has its present password on every timeline, so nothing brings it back. */
     private static CompletionStage<SealResult> compare(
-            DatabaseContext actor, Sealed sealed, String databaseId, List<Login> shared) {
-        Set<String> names = shared.stream().map(Login::role).collect(Collectors.toSet());
-        return logins(actor, sealed.base())
-                .thenCombine(
-                        actor.services().catalog().loginsOf(databaseId),
-                        (after, before) -> result(
-                                actor,
-                                sealed,
-                                before,
-                                after.orElse(List.of()).stream()
-                                        .filter(login -> !names.contains(login.role()))
-                                        .toList()));
+            DatabaseContext actor, Sealed sealed, String databaseId, SealRequest.Contents contents) {
+        DatabaseCatalog catalog = actor.services().catalog();
+        return catalog.sharedLoginsOf(databaseId).thenCompose(shared -> {
+            Set<String> stayShared = contents == SealRequest.Contents.BRANCH_WITH_PASSWORDS
+                    ? Set.of()
+                    : shared.stream().map(Login::role).collect(Collectors.toSet());
+            return logins(actor, sealed.base())
+                    .thenCombine(
+                            catalog.loginsOf(databaseId),
+                            (after, own) -> result(
+                                    actor,
+                                    sealed,
+                                    Stream.concat(own.stream(), shared.stream()).toList(),
+                                    after.orElse(List.of()).stream()
+                                            .filter(login -> !stayShared.contains(login.role()))
+                                            .toList()));
+        });
     }
 
     private static SealResult result(DatabaseContext actor, Sealed sealed, List<Login> before, List<RoleLogin> after) {

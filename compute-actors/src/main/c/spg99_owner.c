@@ -128,6 +128,8 @@ keep_rights_of_tenant(Utility *utility)
 
     proceed(utility);
     CommandCounterIncrement();
+    if (database_owner() != before)
+        note_new_owner();
     if (database_owner() != before && !has_privs_of_role(tenant_user(), database_owner()))
         refuse("change owner of database",
                psprintf("The tenant's user must keep its rights. Grant the new owner's role to \"%s\" first.",

@@ -1941,6 +1941,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_CURRVAL 1575
 #define F_SETVAL_REGCLASS_INT8 1576
 #define F_SETSEED 1599
+#define F_PG_GET_USERBYID 1642
 #define F_SETVAL_REGCLASS_INT8_BOOL 1765
 #define F_PG_BACKEND_PID 2026
 #define F_SET_CONFIG 2078
@@ -2129,6 +2130,7 @@ extern Oid get_object_namespace(const ObjectAddress *object);
 extern void AlterSetting(Oid database, Oid role, VariableSetStmt *statement);
 extern TypeName *makeTypeNameFromNameList(List *names);
 extern char *downcase_identifier(const char *identifier, int length, bool warn, bool truncate);
+extern bool get_fn_expr_arg_stable(FmgrInfo *function, int argument);
 extern text *cstring_to_text(const char *value);
 extern char *text_to_cstring(const text *value);
 extern const char *quote_identifier(const char *identifier);

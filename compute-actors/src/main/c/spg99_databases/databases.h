@@ -20,6 +20,7 @@
 #define NAME_COLUMN 2
 
 /* These are columns of pg_database. */
+#define OWNER_COLUMN 3
 #define TEMPLATE_COLUMN 6
 #define ALLOW_COLUMN 7
 
@@ -59,6 +60,8 @@ typedef struct
     Oid oid;
     const char *name;
     int64_t bytes;
+    /* It is empty for the tenant's user. */
+    const char *owner;
     /* Whether SQL may end its sessions. */
     bool managed;
 } Sibling;

@@ -1,4 +1,4 @@
-/* Lets the built-in functions that tools apply to the rows of pg_database accept a sibling. None of them wakes it. */
+/* Lets the built-in functions that tools apply to the rows of pg_database accept a sibling. */
 #include "databases.h"
 #include "spg99_builtins.h"
 
@@ -28,10 +28,16 @@ struct Function
 };
 
 /* The database follows the role, if there is one. */
+static int
+database_index(const Function *function)
+{
+    return function->role == NO_ROLE ? 0 : 1;
+}
+
 static Datum *
 database_argument(const Function *function, FunctionCallInfo call)
 {
-    return &call->args[function->role == NO_ROLE ? 0 : 1].value;
+    return &call->args[database_index(function)].value;
 }
 
 static Datum
@@ -69,9 +75,38 @@ terminate(const Function *function, FunctionCallInfo call, const Sibling *siblin
     return sibling->managed;
 }
 
+static Datum
+owner_name(const Function *function, FunctionCallInfo call, const Sibling *sibling)
+{
+    NameData *name;
+
+    if (sibling->owner[0] == '\0')
+        return function->original(call);
+    name = memset(palloc(sizeof(NameData)), 0, sizeof(NameData));
+    strncpy(name->data, sibling->owner, NAMEDATALEN - 1);
+    return (Datum) name;
+}
+
+/* Wakes the sibling. An OID that is no role has the privileges of PUBLIC, as in PostgreSQL. */
+static bool
+ask_sibling(const Sibling *sibling, Oid role, const text *privileges)
+{
+    const char *name = GetUserNameFromId(role, true);
+    Fields request = new_request("role", sibling->name);
+    Fields answer;
+
+    add_option(&request, "action", "privilege");
+    add_option(&request, "name", name != NULL ? name : "public");
+    add_option(&request, "privileges", text_to_cstring(privileges));
+    answer = ask_platform(request);
+    pfree(request.bytes);
+    return strcmp(next_field(&answer), "true") == 0;
+}
+
 /*
  * The tenant's user has the same rights in each sibling as in this database, and the current role has all rights in one
- * that it manages. Otherwise the result is unknown.
+ * that it manages. Only the sibling knows any others. But tools such as psql ask about the current role for each row of
+ * pg_database, which must not wake them all, so that result is unknown.
  */
 static Datum
 privilege(const Function *function, FunctionCallInfo call, const Sibling *sibling)
@@ -91,13 +126,16 @@ privilege(const Function *function, FunctionCallInfo call, const Sibling *siblin
                                         : get_role_oid((const char *) named, true);
     if (is_tenant(role))
         return granted;
-    call->isnull = role != GetUserId() || !sibling->managed;
-    return true;
+    if (role == GetUserId() && sibling->managed)
+        return true;
+    call->isnull = role == GetUserId() && !get_fn_expr_arg_stable(call->flinfo, database_index(function));
+    return !call->isnull && ask_sibling(sibling, role, (const text *) call->args[database_index(function) + 1].value);
 }
 
 static Function functions[] = {{F_PG_DATABASE_SIZE_OID, size, NO_ROLE, AS_OID, NULL},
                                {F_PG_DATABASE_SIZE_NAME, size, NO_ROLE, AS_NAME, NULL},
                                {F_PG_DATABASE_COLLATION_ACTUAL_VERSION, collation_version, NO_ROLE, AS_OID, NULL},
+                               {F_PG_GET_USERBYID, owner_name, NO_ROLE, AS_OID, NULL},
                                {F_PG_TERMINATE_BACKEND, terminate, NO_ROLE, AS_OID, NULL},
                                {F_HAS_DATABASE_PRIVILEGE_OID_TEXT, privilege, NO_ROLE, AS_OID, NULL},
                                {F_HAS_DATABASE_PRIVILEGE_TEXT_TEXT, privilege, NO_ROLE, AS_TEXT, NULL},
@@ -111,6 +149,9 @@ sibling_in(const Function *function, FunctionCallInfo call)
 {
     Datum value = *database_argument(function, call);
 
+    /* A real role can have a high OID too. */
+    if (function->oid == F_PG_GET_USERBYID && ((Oid) value < FIRST_SIBLING_OID || GetUserNameFromId((Oid) value, true)))
+        return NULL;
     if (function->database == AS_OID)
         return sibling_with_oid((Oid) value);
     return sibling_named(function->database == AS_NAME ? (const char *) value : text_to_cstring((const text *) value));

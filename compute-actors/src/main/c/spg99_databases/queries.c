@@ -5,6 +5,7 @@
  *  - In a query that calls pg_terminate_backend and looks at datname, pg_stat_activity has one more row for each
  *    sibling. Test tools end a database's sessions in this way before they copy or drop it.
  *  - For pg_dumpall, pg_roles also has the roles that only the siblings have.
+ *  - Joined to the owners in pg_database, it has those that this database lacks.
  *
  * A query that cannot match a sibling stays as it is, so that it works without the control plane. So do PostgreSQL's
  * own views, and queries that read a system column, which a subquery does not have.
@@ -22,14 +23,16 @@
     "SELECT * FROM pg_catalog.json_populate_recordset(NULL::pg_catalog.pg_stat_activity, "                             \
     "pg_catalog.current_setting('" LIST_PARAMETER "')::pg_catalog.json) WHERE pid IS NOT NULL"
 
-#define ROLES                                                                                                          \
+#define ROLES_WITH(parameter)                                                                                          \
     "SELECT * FROM pg_catalog.pg_roles UNION ALL "                                                                     \
     "SELECT * FROM pg_catalog.json_populate_recordset(NULL::pg_catalog.pg_roles, "                                     \
-    "pg_catalog.current_setting('" ROLES_PARAMETER "')::pg_catalog.json) other "                                       \
-    "WHERE NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname OPERATOR(pg_catalog.=) other.rolname)"
+    "pg_catalog.current_setting('" parameter "')::pg_catalog.json) other "                                             \
+    "WHERE rolname IS NOT NULL "                                                                                       \
+    "AND NOT EXISTS (SELECT FROM pg_catalog.pg_roles WHERE rolname OPERATOR(pg_catalog.=) other.rolname)"
 
-/* This is a column of pg_roles. */
+/* These are columns of pg_roles. */
 #define LOGIN_COLUMN 6
+#define ROLE_OID_COLUMN 13
 
 /* These are columns of pg_stat_activity. */
 #define PID_COLUMN 3
@@ -378,6 +381,19 @@ dumps_roles(const RangeTblEntry *entry, Use use)
     return is_dumpall() && is_view(entry, "pg_roles") && entry->perminfoindex != 0 && reads(entry, use, LOGIN_COLUMN);
 }
 
+/* Finds the owner in a use of pg_database that has got the siblings. */
+static bool
+names_owner(const Node *left, const Node *right, Use use)
+{
+    const Var *var = AS(Var, right);
+    const RangeTblEntry *entry;
+
+    if (!is_column(left, use, ROLE_OID_COLUMN) || right->type != T_Var || var->varattno != OWNER_COLUMN)
+        return false;
+    entry = element_of(enclosing(&(Level){use.query, use.outer}, var->varlevelsup)->query->rtable, var->varno - 1);
+    return entry->relid == DatabaseRelationId && entry->rtekind == RTE_SUBQUERY;
+}
+
 /* The entry keeps its relation's OID, as that of a view does, so PostgreSQL still checks the privileges on it. */
 static void
 replace(RangeTblEntry *entry, const char *sql)
@@ -441,10 +457,14 @@ visit(Node *node, void *context)
         else if (around->ends_sessions && selects_sessions_by_database(entry, use))
             add_sessions(entry, use, around->picks_sessions);
         else if (dumps_roles(entry, use))
-            replace(entry, ROLES);
+            replace(entry, ROLES_WITH(ROLES_PARAMETER));
         else if (entry->rtekind == RTE_SUBQUERY && !is_built_in(entry))
             visit((Node *) entry->subquery, &inside);
     }
+    for (int i = 0; i < length_of(query->rtable); i++)
+        if (is_view(element_of(query->rtable, i), "pg_roles") &&
+            from_has(names_owner, (const Node *) query->jointree, (Use){query, i + 1, around->outer}))
+            replace(element_of(query->rtable, i), ROLES_WITH(LIST_PARAMETER));
     return query_tree_walker_impl(query, visit, &inside, QTW_IGNORE_RT_SUBQUERIES);
 }
 

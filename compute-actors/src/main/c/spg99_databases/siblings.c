@@ -38,13 +38,13 @@ count_fields(Fields fields)
     return found;
 }
 
-/* An owner that this database does not have is shown as the tenant's user. */
+/* The sibling's own OID stands for an owner that this database lacks. pg_get_userbyid and a join with pg_roles find it. */
 static Oid
-owner_named(const char *name)
+owner_of(const Sibling *sibling)
 {
-    Oid role = name[0] == '\0' ? 0 : get_role_oid(name, true);
+    Oid role = sibling->owner[0] == '\0' ? tenant_user() : get_role_oid(sibling->owner, true);
 
-    return role != 0 ? role : tenant_user();
+    return role != 0 ? role : sibling->oid;
 }
 
 static void
@@ -65,14 +65,12 @@ keep(Fields answer)
     json += sprintf(json, "[%s", next_field(&fields));
     for (int i = 0; i < count; i++)
     {
-        Oid owner;
-
         siblings[i].oid = (Oid) strtoul(next_field(&fields), NULL, 10);
         siblings[i].name = next_field(&fields);
         siblings[i].bytes = strtoll(next_field(&fields), NULL, 10);
         siblings[i].managed = strcmp(next_field(&fields), "true") == 0;
-        owner = owner_named(next_field(&fields));
-        json += sprintf(json, ",{\"datdba\":%u,%s", owner, next_field(&fields));
+        siblings[i].owner = next_field(&fields);
+        json += sprintf(json, ",{\"datdba\":%u,%s", owner_of(&siblings[i]), next_field(&fields));
     }
     strcpy(json, "]");
 }

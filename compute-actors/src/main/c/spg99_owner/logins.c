@@ -59,6 +59,9 @@ static int names_count;
 static bool any_role_changed;
 static bool ran_role_statement;
 
+/* The catalog keeps the owner's name also for a database that shares nothing. */
+static bool changed_owner;
+
 /* The number of roles, or 0 until the current transaction creates one. It is too high after a drop or a rollback. */
 static int roles;
 
@@ -218,6 +221,12 @@ note_role_statement(void)
     ran_role_statement |= !is_agent();
 }
 
+void
+note_new_owner(void)
+{
+    changed_owner = true;
+}
+
 /*** Prepared transactions ***/
 
 static void
@@ -297,7 +306,7 @@ void
 publish_logins(bool committed)
 {
     /* No role has this name, so the file asks for nothing but that comparison. */
-    if (committed && ran_role_statement && role_sharing() != SHARES_NOTHING)
+    if (committed && (changed_owner || (ran_role_statement && role_sharing() != SHARES_NOTHING)))
         note_name("");
     if (committed && (any_role_changed || names_count > 0) && getenv(NO_AGENT) == NULL)
     {
@@ -317,6 +326,7 @@ publish_logins(bool committed)
     names_count = 0;
     any_role_changed = false;
     ran_role_statement = false;
+    changed_owner = false;
     roles = 0;
     changed_role = 0;
 }

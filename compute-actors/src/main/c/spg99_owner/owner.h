@@ -102,6 +102,7 @@ void watch_role_cache(void);
 void on_role_access(ObjectAccessType access, Oid role);
 void note_changed_role(void);
 void note_role_statement(void);
+void note_new_owner(void);
 void note_any_role_changed(void);
 void commit_prepared(Utility *utility);
 void publish_logins(bool committed);

@@ -332,7 +332,7 @@ class DatabasesBySqlIT {
 
         tenant.execute("app", "ALTER DATABASE other IS_TEMPLATE false");
         assertEquals("f", tenant.query("other", flag));
-        assertEquals("t", tenant.query("app", "SELECT has_database_privilege('public', 'other', 'CONNECT') IS NULL"));
+        assertEquals("t", tenant.query("app", "SELECT has_database_privilege('public', 'other', 'CONNECT')"));
     }
 
     @Test

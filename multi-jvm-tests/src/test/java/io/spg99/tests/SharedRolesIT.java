@@ -256,6 +256,33 @@ class SharedRolesIT {
     }
 
     @Test
+    void givenRolesThatADatabaseLacks_whenItAsksAboutOthers_thenItGetsTheirOwnersAndPrivileges() throws SQLException {
+        tenant.put("plain", "{}");
+        tenant.execute("app", "CREATE USER web", "CREATE DATABASE shop OWNER web", "CREATE USER job");
+        tenant.execute("plain", "CREATE ROLE first", "ALTER DATABASE plain OWNER TO first");
+        String owners = "SELECT concat(datname, ':', %s) FROM pg_database d %s WHERE datname IN ('plain', 'shop') ORDER BY 1";
+        for (String query : List.of(
+                owners.formatted("pg_get_userbyid(datdba)", ""),
+                owners.formatted("rolname", "JOIN pg_roles r ON r.oid = datdba"),
+                owners.formatted("(SELECT rolname FROM pg_roles WHERE oid = d.datdba)", ""))) {
+            assertEquals("plain:first,shop:web", tenant.query("app", query), query);
+            assertEquals("plain:first,shop:web", tenant.query("plain", query), query);
+        }
+        String ofPlain = "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = 'plain'";
+        tenant.execute("plain", "ALTER ROLE first RENAME TO second");
+        assertEquals("second", tenant.query("app", ofPlain));
+        tenant.execute("plain", "ALTER DATABASE plain OWNER TO CURRENT_USER");
+        assertEquals(tenant.user(), tenant.query("app", ofPlain));
+
+        String mayCreate = "has_database_privilege('job', 'shop', 'CREATE')";
+        assertEquals("f", tenant.query("app", "SELECT has_database_privilege('job', 'shop', 'CONNECT')"));
+        tenant.execute("app", "DO $$ BEGIN IF NOT " + mayCreate + " THEN GRANT CREATE ON DATABASE shop TO job; END IF; END $$");
+        assertEquals("t", tenant.query("app", "SELECT " + mayCreate));
+        tenant.execute("app", "ALTER DATABASE shop ALLOW_CONNECTIONS false");
+        tenant.refused("55000", "app", "SELECT " + mayCreate);
+    }
+
+    @Test
     void givenARoleOfOneDatabase_whenItIsSharedWithAnother_thenItOpensNoThird() throws SQLException {
         tenant.execute("app", "CREATE USER web PASSWORD 'pw'", "CREATE DATABASE second", "CREATE DATABASE third");
         tenant.execute("postgres", "SELECT");
@@ -287,7 +314,14 @@ class SharedRolesIT {
         tenant.execute("postgres", "ALTER ROLE web PASSWORD 'new'");
         assertEquals(OK, as("web", "new", "app"));
 
-        assertNull(as("web", "new", "second", "SELECT has_database_privilege('app', 'CONNECT')"));
+        String privileges =
+                "SELECT concat(has_database_privilege('app', 'CONNECT'), has_database_privilege('app', 'CREATE'))";
+        assertEquals("tf", as("web", "new", "second", privileges));
+        assertNull(as(
+                "web",
+                "new",
+                "second",
+                "SELECT has_database_privilege(oid, 'CONNECT') FROM pg_database WHERE datname = 'app'"));
 
         tenant.execute(
                 "second",

@@ -250,6 +250,13 @@ final class LocalRoles {
         execute(agent, "DELETE FROM " + RoleLogin.MARKS + " WHERE role = " + oid);
     }
 
+    /** Returns the name of the database's owner, unless that is the tenant's user. */
+    static Optional<String> otherOwner(Connection agent, String tenantUser) throws SQLException {
+        return column(agent, "SELECT pg_get_userbyid(datdba) FROM pg_database ORDER BY oid LIMIT 1").stream()
+                .findFirst()
+                .filter(name -> !name.equals(tenantUser));
+    }
+
     static long databaseOwner(Connection agent) throws SQLException {
         return Long.parseLong(column(agent, "SELECT datdba FROM pg_database ORDER BY oid LIMIT 1")
                 .getFirst());

@@ -57,13 +57,26 @@ public interface RoleCatalog {
      * @param hidden the names of shared roles that it lacks, because a role of its own has the name
      * @param owner the ID of the database's owner, if that is a shared role
      * @param own its own roles by their OIDs, and by their IDs the shared ones that are members of those
+     * @param unsharedOwner the name of the database's owner, unless that is a shared role or the tenant's user
      */
     record Applied(
             String timeline,
             String version,
             List<String> hidden,
             Optional<String> owner,
-            Map<String, RoleDefinition> own) {}
+            Map<String, RoleDefinition> own,
+            Optional<String> unsharedOwner) {
+
+        /** A shared role or the tenant's user owns the database. */
+        public Applied(
+                String timeline,
+                String version,
+                List<String> hidden,
+                Optional<String> owner,
+                Map<String, RoleDefinition> own) {
+            this(timeline, version, hidden, owner, own, Optional.empty());
+        }
+    }
 
     /** Leaves out the databases that the catalog does not have. */
     CompletionStage<Map<String, Status>> status(Collection<String> databaseIds);

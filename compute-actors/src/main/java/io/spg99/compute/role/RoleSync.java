@@ -186,10 +186,12 @@ final class RoleSync {
         List<String> hidden = new RoleUpdate(agent, server.tenantUser(), local, wanted)
                 .run(id -> wanted.status().isolated() || lost.contains(id));
         Optional<String> owner = local.idOf(LocalRoles.databaseOwner(agent));
+        Optional<String> unsharedOwner =
+                owner.isPresent() ? Optional.empty() : LocalRoles.otherOwner(agent, server.tenantUser());
         agent.setAutoCommit(true);
         await(catalog.applied(
                 server.databaseId(),
-                new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own())));
+                new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own(), unsharedOwner)));
     }
 
     /** Returns the OIDs of the roles that give a client more than the catalog does, until {@link #apply} succeeds. */

@@ -188,13 +188,20 @@ public final class ServerRoles {
      * @throws IOException if the catalog lacks those changes
      */
     public void syncChanges(Connection agent, Path accepting) throws IOException, SQLException {
-        if (catalog.isEmpty()
-                || (sharesNothing() && LocalRoles.readMarks(agent).marks().isEmpty() && !ClosedRoles.exist(agent))) {
+        if (catalog.isEmpty() || (sharesNothing() && !hasAnythingToCompare(agent))) {
             return;
         }
         try (Connection own = AgentSession.open(accepting, AgentSession.DATABASE, OPTIONS, ANSWER_LIMIT)) {
             sync(own, Request.NONE);
         }
+    }
+
+    private boolean hasAnythingToCompare(Connection agent) throws SQLException {
+        return !LocalRoles.readMarks(agent).marks().isEmpty() || ClosedRoles.exist(agent) || hasOtherOwner(agent);
+    }
+
+    private boolean hasOtherOwner(Connection agent) throws SQLException {
+        return LocalRoles.otherOwner(agent, server.tenantUser()).isPresent();
     }
 
     /** The lock that has stopped the first comparison usually belongs to a session that has ended with it. */
@@ -216,7 +223,8 @@ public final class ServerRoles {
             RoleSync sync = new RoleSync(port, server, agent, local, wanted.get());
             begun = Optional.of(sync);
             sync.publish(request);
-            tellLibraries(sync.sharing());
+            // The catalog says the same once it has that owner's name.
+            tellLibraries(sync.sharing() == Sharing.NOTHING && hasOtherOwner(agent) ? Sharing.REPORTS : sync.sharing());
             return apply(agent, sync, local);
         } catch (IOException | SQLException e) {
             setOutdated(true);

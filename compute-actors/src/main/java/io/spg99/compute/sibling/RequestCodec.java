@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  *          name, size, whether SQL manages it, its owner, and its JSON object without the opening brace
  * </pre>
  *
- * The keys of the JSON objects are the columns of {@code pg_database} and {@code pg_stat_activity}.
+ * The keys of the JSON objects are the columns of {@code pg_database} and {@code pg_stat_activity}, and the owner's
+ * name as in {@code pg_roles}.
  */
 final class RequestCodec {
 
@@ -116,6 +117,7 @@ final class RequestCodec {
                 .put("datconnlimit", -1)
                 .putNull("datcollversion")
                 .putNull("datacl");
+        sibling.owner().ifPresent(name -> row.put("rolname", name));
         if (exists(sibling)) {
             row.put("datid", oid).put("pid", oid).put("backend_type", "client backend");
         }

@@ -39,7 +39,8 @@ public record SiblingRequest(String id, String caller, Kind kind, String databas
         OPEN,
         /**
          * Checks that the role {@code name} may be treated as {@code action} says: drop, reassign, rename {@code to}, or
-         * replace and reuse, which are {@code CREATE ROLE} with and without a password.
+         * replace and reuse, which are {@code CREATE ROLE} with and without a password. The action privilege asks whether the
+         * role has one of the {@code privileges} on the database.
          */
         ROLE,
         /** Lists the roles of the other databases. */

@@ -89,6 +89,7 @@ final class Migrations {
                     statement.execute(script("role-shares.sql"));
                     statement.execute(script("tenant-locales.sql"));
                     statement.execute(script("first-databases.sql"));
+                    statement.execute(script("unshared-owners.sql"));
                     statement.execute(script("upgrades.sql").formatted(NEWEST, version > 0));
                 }
             } finally {

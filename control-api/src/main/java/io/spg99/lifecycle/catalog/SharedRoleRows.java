@@ -55,7 +55,8 @@ public final class SharedRoleRows {
                    EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id),
                    (SELECT coalesce(md5(string_agg(concat(id, ' ', version, ' ', way), ' ' ORDER BY id, way)), '')
                     FROM catalog.database_role WHERE database_id = d.id),
-                   coalesce(s.version, ''), coalesce(s.timeline, ''), CASE WHEN s.owner_is_new THEN s.owner_id END
+                   coalesce(s.version, ''), coalesce(s.timeline, ''), CASE WHEN s.owner_is_new THEN s.owner_id END,
+                   EXISTS (SELECT FROM catalog.unshared_owner WHERE database_id = d.id)
             FROM catalog.database d LEFT JOIN catalog.sharing_database sharing ON sharing.id = d.id
                  LEFT JOIN catalog.role_state s ON s.database_id = d.id
             WHERE d.id = ANY (?)""".formatted(IS_SOURCE);
@@ -112,7 +113,7 @@ public final class SharedRoleRows {
         String version = row.getString(7);
         Sharing sharing = mayGive && on && row.getBoolean(3)
                 ? Sharing.ALL
-                : !version.isEmpty() ? Sharing.SOME : keepsOwn || on ? Sharing.REPORTS : Sharing.NOTHING;
+                : !version.isEmpty() ? Sharing.SOME : keepsOwn || on || row.getBoolean(11) ? Sharing.REPORTS : Sharing.NOTHING;
         return new Status(
                 sharing,
                 keepsOwn,
@@ -285,6 +286,7 @@ public final class SharedRoleRows {
                                 applied.owner(),
                                 databaseId);
                     }
+                    storeUnsharedOwner(connection, databaseId, applied.unsharedOwner());
                     return !stored.sameHidden();
                 })
                 .thenAccept(changesLogins -> {
@@ -292,6 +294,31 @@ public final class SharedRoleRows {
                         logins.written(null);
                     }
                 });
+    }
+
+    private static void storeUnsharedOwner(Connection connection, String databaseId, Optional<String> name)
+            throws SQLException {
+        if (first(connection, "SELECT name FROM catalog.unshared_owner WHERE database_id = ?", TEXT, databaseId)
+                .equals(name)) {
+            return;
+        }
+        update(connection, "DELETE FROM catalog.unshared_owner WHERE database_id = ?", databaseId);
+        if (name.isPresent()) {
+            update(
+                    connection,
+                    "INSERT INTO catalog.unshared_owner SELECT id, ? FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING",
+                    name.get(),
+                    databaseId);
+        }
+    }
+
+    /** Returns the owner's name for each of these databases that one of its own roles owns, by the database's ID. */
+    public CompletionStage<Map<String, String>> unsharedOwners(Collection<String> databaseIds) {
+        return sql.transaction(connection -> map(
+                connection,
+                "SELECT database_id, name FROM catalog.unshared_owner WHERE database_id = ANY (?)",
+                row -> row.getString(2),
+                databaseIds));
     }
 
     /** Gives a database these roles of its tenant. Its agent must be told next. */

@@ -110,6 +110,13 @@ public final class RoleSharing {
         return services.inDatabase(database.tenant(), database.spec(), session -> session.texts(query));
     }
 
+    /** Whether a role or {@code public} has one of the privileges on a database, which needs that role. Wakes it. */
+    public CompletionStage<Boolean> hasPrivilege(Entry database, String role, String privileges) {
+        return services.inDatabase(database.tenant(), database.spec(), session -> session.hasRows("""
+                SELECT FROM (SELECT rolname FROM pg_roles UNION ALL SELECT 'public') r
+                WHERE CASE WHEN rolname = ? THEN has_database_privilege(rolname, current_database(), ?) END""", role, privileges));
+    }
+
     public CompletionStage<?> seenByAllGateways() {
         return services.seenByAllGateways();
     }

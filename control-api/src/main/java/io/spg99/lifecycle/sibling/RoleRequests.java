@@ -54,7 +54,7 @@ record RoleRequests(SiblingContext context) {
                 "");
     }
 
-    /** The server has found the role, and has checked that the session may change it. */
+    /** The server has found the role. For a change, it has checked that the session may make it. */
     CompletionStage<SiblingAnswer> check(SiblingRequest request, Entry database) {
         String name = request.option("name").orElseThrow();
         return rows().named(database.spec().databaseId(), name).thenCompose(role -> switch (request.option("action")
@@ -71,6 +71,7 @@ record RoleRequests(SiblingContext context) {
             case "drop" ->
                 role.map(shared -> sharesAll(database).thenCompose(all -> drop(database, shared, all)))
                         .orElseGet(() -> completedStage(SiblingAnswer.DONE));
+            case "privilege" -> hasPrivilege(request, database, name);
             case "reassign" ->
                 role.map(shared -> reassign(database, shared)).orElseGet(() -> completedStage(SiblingAnswer.DONE));
             default ->
@@ -78,6 +79,37 @@ record RoleRequests(SiblingContext context) {
                         ? completedStage(SiblingAnswer.DONE)
                         : rename(database, request.option("to").orElseThrow());
         });
+    }
+
+    /** Wakes the other database. A standard one that does not exist yet gives no role a privilege. */
+    private CompletionStage<SiblingAnswer> hasPrivilege(SiblingRequest request, Entry caller, String role) {
+        String privileges = request.option("privileges").orElseThrow();
+        return context.rows()
+                .named(caller.tenant().id(), request.database())
+                .thenCompose(found -> found.map(other -> requireMayAsk(request, caller, other)
+                                .thenCompose(may -> sharing().hasPrivilege(other, role, privileges)))
+                        .orElseGet(() -> completedStage(false)))
+                .thenApply(has -> SiblingAnswer.ofRoles(has.toString(), Optional.empty()));
+    }
+
+    /** A role may ask only the databases that have it. */
+    private CompletionStage<Void> requireMayAsk(SiblingRequest request, Entry caller, Entry other) {
+        return request.option(SiblingRequest.AS_ROLE)
+                .map(name -> rows().named(caller.spec().databaseId(), name)
+                        .thenCompose(role -> role.map(shared -> rows().isIn(other.spec().databaseId(), shared.id()))
+                                .orElseGet(() -> completedStage(false))))
+                .orElseGet(() -> completedStage(true))
+                .thenAccept(visible -> {
+                    if (!visible || !context.enabled() || SessionRules.whyAlone(caller).isPresent()) {
+                        throw Refusal.unknown(request.database());
+                    }
+                    if (!canRead(caller, other)) {
+                        throw new Refusal(
+                                Refusal.WRONG_STATE,
+                                "cannot read the privileges of database \"" + request.database() + "\"",
+                                "It must accept connections from all addresses that the current database allows.");
+                    }
+                });
     }
 
     /** Fails unless the database has only received the role, and could have one of its own instead. */

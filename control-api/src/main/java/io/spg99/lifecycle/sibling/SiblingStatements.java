@@ -6,6 +6,7 @@ import io.spg99.compute.sibling.SiblingAnswer.Sibling;
 import io.spg99.compute.sibling.SiblingRequest;
 import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.gateway.login.AddressRanges;
+import io.spg99.lifecycle.catalog.SharedRoleRows;
 import io.spg99.lifecycle.catalog.SiblingRows;
 import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -276,19 +277,24 @@ public final class SiblingStatements {
 
     /** @param owns says whether the session has the rights of a database's owner */
     private CompletionStage<List<Sibling>> describe(List<Entry> page, Predicate<Optional<SharedRole>> owns) {
-        return context.catalog()
-                .roles()
-                .owners(page.stream().map(entry -> entry.spec().databaseId()).toList())
-                .thenApply(owners -> page.stream()
-                        .map(entry -> {
-                            Optional<SharedRole> owner =
-                                    Optional.ofNullable(owners.get(entry.spec().databaseId()));
-                            return sibling(entry, owner, owns.test(owner));
-                        })
-                        .toList());
+        List<String> ids = page.stream().map(entry -> entry.spec().databaseId()).toList();
+        SharedRoleRows rows = context.catalog().roles();
+        return rows.owners(ids)
+                .thenCombine(
+                        rows.unsharedOwners(ids),
+                        (shared, unshared) -> page.stream()
+                                .map(entry -> {
+                                    String id = entry.spec().databaseId();
+                                    Optional<SharedRole> owner = Optional.ofNullable(shared.get(id));
+                                    return sibling(
+                                            entry,
+                                            owner.map(SharedRole::name).or(() -> Optional.ofNullable(unshared.get(id))),
+                                            owns.test(owner));
+                                })
+                                .toList());
     }
 
-    private static Sibling sibling(Entry entry, Optional<SharedRole> owner, boolean owned) {
+    private static Sibling sibling(Entry entry, Optional<String> owner, boolean owned) {
         DatabaseView view = entry.view();
         return new Sibling(
                 view.id(),
@@ -298,6 +304,6 @@ public final class SiblingStatements {
                 entry.attributes().allowsConnections(),
                 owned && SessionRules.isManaged(entry),
                 view.history().liveBytes().or(view::storageBytes).orElse(0L),
-                owner.map(SharedRole::name));
+                owner);
     }
 }

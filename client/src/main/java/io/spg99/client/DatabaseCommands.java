@@ -266,6 +266,9 @@ final class DatabaseCommands {
                     .forEach(slot -> call.say("The replication slot %s is dropped with its unread changes."
                             .formatted(slot.text("name"))));
         }
+        changed.items("losses").stream()
+                .filter(loss -> loss.text("kind").equals("role"))
+                .forEach(loss -> call.say(loss.text("message")));
         if (Stream.of("size", "autoscale", "min_profile", "max_profile").anyMatch(settings::has)) {
             sayLimits(call, call.database(), changed);
         }

@@ -508,7 +508,7 @@ class SharedRolesIT {
         assertEquals(WRONG_PASSWORD, as("reader", "shared", "app"));
         assertEquals(OK, as("reader", "own", "app"));
 
-        assertEquals(200, set("app", false).status());
+        assertEquals(List.of("web"), set("app", false).body().path("losses").findValuesAsText("name"));
         assertEquals(NOT_PERMITTED, as("web", "shared", "app"));
         assertEquals("reader,silent", tenant.query("app", ROLES));
 

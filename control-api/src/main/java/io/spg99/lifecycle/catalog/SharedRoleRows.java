@@ -420,6 +420,15 @@ public final class SharedRoleRows {
                 ORDER BY name""", TEXT, database.tenantId(), database.databaseId());
     }
 
+    /** Returns the names of the roles that the database has only because of {@code shared_roles}. */
+    public CompletionStage<List<String>> givenBySetting(String databaseId) {
+        return sql.query(
+                "SELECT definition ->> 'name' FROM (%sWHERE way >= %d AND %s) r ORDER BY 1"
+                        .formatted(OF_DATABASE, number(SharedRole.Way.EVERYWHERE), IS_NOT_HIDDEN),
+                TEXT,
+                databaseId);
+    }
+
     /** Whether the holder of a branch's password may have made the database's roles. */
     public CompletionStage<Boolean> isFromBranch(String databaseId) {
         return sql.transaction(connection -> exists(connection, """

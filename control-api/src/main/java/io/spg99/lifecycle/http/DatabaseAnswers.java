@@ -3,10 +3,12 @@ package io.spg99.lifecycle.http;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.operation.Applied;
 import io.spg99.lifecycle.operation.SettingsTag;
 import io.spg99.settings.DatabaseSetting;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +39,14 @@ record DatabaseAnswers(ApiServices services) {
     /** @param more fields to add to those of the database */
     CompletionStage<HttpResponse> of(StatusCode status, Applied applied, Map<String, ?> more) {
         Map<String, Object> fields = new LinkedHashMap<>(more);
+        List<Loss> losses = new ArrayList<>(applied.losses());
         applied.begun().ifPresent(operation -> {
             fields.put(OperationRoutes.FIELD, operation.id());
-            fields.put("losses", operation.losses());
+            losses.addAll(operation.losses());
         });
+        if (applied.begun().isPresent() || !losses.isEmpty()) {
+            fields.put("losses", losses);
+        }
         return described(status, applied.view(), fields)
                 .thenApply(response -> applied.begun()
                         .map(operation -> response.addAttribute(OperationLog.BEGUN, operation))

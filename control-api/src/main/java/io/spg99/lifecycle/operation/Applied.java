@@ -14,8 +14,13 @@ import java.util.concurrent.CompletionStage;
  * A database after an operation.
  *
  * @param source the moment that a branch or a restore was made from
+ * @param losses what the request has taken from the database at once, and not by a long operation
  */
-public record Applied(DatabaseView view, Optional<Begun> begun, Optional<Operation.From> source) {
+public record Applied(DatabaseView view, Optional<Begun> begun, Optional<Operation.From> source, List<Loss> losses) {
+
+    public Applied(DatabaseView view, Optional<Begun> begun, Optional<Operation.From> source) {
+        this(view, begun, source, List.of());
+    }
 
     /** A long operation that goes on after the answer. */
     public record Begun(String id, List<Loss> losses) {}
@@ -42,6 +47,10 @@ public record Applied(DatabaseView view, Optional<Begun> begun, Optional<Operati
     }
 
     Applied from(Operation.From moment) {
-        return new Applied(view, begun, Optional.of(moment));
+        return new Applied(view, begun, Optional.of(moment), losses);
+    }
+
+    Applied losing(List<Loss> lost) {
+        return new Applied(view, begun, source, lost);
     }
 }

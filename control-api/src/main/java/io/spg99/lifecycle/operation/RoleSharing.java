@@ -14,9 +14,11 @@ import io.spg99.lifecycle.catalog.SiblingRows.Entry;
 import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.settings.DatabaseSetting;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -379,12 +381,28 @@ public final class RoleSharing {
                         DatabaseSetting.SHARED_ROLES.valueIn(found.row().shown().more()))) {
             return change.get();
         }
-        return (Boolean.parseBoolean(wanted) ? requireNoCollision(found) : CompletableFuture.<Void>completedStage(null))
-                .thenCompose(free -> change.get())
+        CompletionStage<List<String>> lost = Boolean.parseBoolean(wanted)
+                ? requireNoCollision(found).thenApply(free -> List.of())
+                : rows.givenBySetting(found.id());
+        return lost.thenCompose(names -> change.get().thenApply(applied -> applied.losing(losses(names))))
                 .thenCompose(applied -> services.roleServers()
                         .refresh(found.tenant().pgUser())
                         .thenCompose(refreshed -> services.catalog().databases().knownToAllGateways())
                         .thenApply(known -> applied));
+    }
+
+    /** Names the first roles. The last message counts the others. */
+    private static List<Loss> losses(List<String> roles) {
+        List<Loss> losses = new ArrayList<>();
+        for (String role : roles.subList(0, Math.min(roles.size(), MOST_NAMED))) {
+            int unnamed = losses.size() == MOST_NAMED - 1 ? roles.size() - MOST_NAMED : 0;
+            losses.add(new Loss(
+                    "role",
+                    role,
+                    "The database no longer has the shared role \"%s\"%s. Turn shared_roles on to undo that."
+                            .formatted(role, unnamed > 0 ? " and " + unnamed + " more" : "")));
+        }
+        return losses;
     }
 
     /** Wakes the database. A maintenance database needs that in any case, because its writer shares its roles. */

@@ -260,7 +260,8 @@ class SharedRolesIT {
         tenant.put("plain", "{}");
         tenant.execute("app", "CREATE USER web", "CREATE DATABASE shop OWNER web", "CREATE USER job");
         tenant.execute("plain", "CREATE ROLE first", "ALTER DATABASE plain OWNER TO first");
-        String owners = "SELECT concat(datname, ':', %s) FROM pg_database d %s WHERE datname IN ('plain', 'shop') ORDER BY 1";
+        String owners =
+                "SELECT concat(datname, ':', %s) FROM pg_database d %s WHERE datname IN ('plain', 'shop') ORDER BY 1";
         for (String query : List.of(
                 owners.formatted("pg_get_userbyid(datdba)", ""),
                 owners.formatted("rolname", "JOIN pg_roles r ON r.oid = datdba"),
@@ -276,7 +277,9 @@ class SharedRolesIT {
 
         String mayCreate = "has_database_privilege('job', 'shop', 'CREATE')";
         assertEquals("f", tenant.query("app", "SELECT has_database_privilege('job', 'shop', 'CONNECT')"));
-        tenant.execute("app", "DO $$ BEGIN IF NOT " + mayCreate + " THEN GRANT CREATE ON DATABASE shop TO job; END IF; END $$");
+        tenant.execute(
+                "app",
+                "DO $$ BEGIN IF NOT " + mayCreate + " THEN GRANT CREATE ON DATABASE shop TO job; END IF; END $$");
         assertEquals("t", tenant.query("app", "SELECT " + mayCreate));
         tenant.execute("app", "ALTER DATABASE shop ALLOW_CONNECTIONS false");
         tenant.refused("55000", "app", "SELECT " + mayCreate);

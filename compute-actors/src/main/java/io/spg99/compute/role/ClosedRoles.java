@@ -58,9 +58,8 @@ public final class ClosedRoles {
 
     /** Closes these roles and their members other than the tenant's user, and opens all others. */
     static void closeOnly(Connection agent, String tenantUser, Set<Long> oids) throws SQLException {
-        String listed = oids.stream()
-                .map(String::valueOf)
-                .collect(Collectors.joining(",", "SELECT unnest('{", "}'::oid[])"));
+        String listed =
+                oids.stream().map(String::valueOf).collect(Collectors.joining(",", "SELECT unnest('{", "}'::oid[])"));
         close(agent, WITH_MEMBERS.formatted(listed, literal(tenantUser)));
     }
 

@@ -191,7 +191,8 @@ final class RoleSync {
         agent.setAutoCommit(true);
         await(catalog.applied(
                 server.databaseId(),
-                new RoleCatalog.Applied(server.timeline(), wanted.status().version(), hidden, owner, own(), unsharedOwner)));
+                new RoleCatalog.Applied(
+                        server.timeline(), wanted.status().version(), hidden, owner, own(), unsharedOwner)));
     }
 
     /** Returns the OIDs of the roles that give a client more than the catalog does, until {@link #apply} succeeds. */

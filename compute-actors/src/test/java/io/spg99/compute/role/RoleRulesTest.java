@@ -63,7 +63,8 @@ class RoleRulesTest {
     void aRoleIsClosedIfAnotherOnesClientsWouldBecomeIt(
             @Nullable String id, String login, String password, @Nullable String withItsName, boolean opens) {
         RoleDefinition role = new RoleDefinition(Map.of("login", login, "password", password));
-        assertEquals(opens, RoleRules.opensToOtherRole(Optional.ofNullable(id), role, Optional.ofNullable(withItsName)));
+        assertEquals(
+                opens, RoleRules.opensToOtherRole(Optional.ofNullable(id), role, Optional.ofNullable(withItsName)));
     }
 
     @ParameterizedTest

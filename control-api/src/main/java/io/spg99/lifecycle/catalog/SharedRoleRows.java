@@ -113,7 +113,9 @@ public final class SharedRoleRows {
         String version = row.getString(7);
         Sharing sharing = mayGive && on && row.getBoolean(3)
                 ? Sharing.ALL
-                : !version.isEmpty() ? Sharing.SOME : keepsOwn || on || row.getBoolean(11) ? Sharing.REPORTS : Sharing.NOTHING;
+                : !version.isEmpty()
+                        ? Sharing.SOME
+                        : keepsOwn || on || row.getBoolean(11) ? Sharing.REPORTS : Sharing.NOTHING;
         return new Status(
                 sharing,
                 keepsOwn,

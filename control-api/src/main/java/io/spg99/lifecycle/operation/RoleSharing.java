@@ -114,7 +114,8 @@ public final class RoleSharing {
 
     /** Whether a role or {@code public} has one of the privileges on a database, which needs that role. Wakes it. */
     public CompletionStage<Boolean> hasPrivilege(Entry database, String role, String privileges) {
-        return services.inDatabase(database.tenant(), database.spec(), session -> session.hasRows("""
+        return services.inDatabase(
+                database.tenant(), database.spec(), session -> session.hasRows("""
                 SELECT FROM (SELECT rolname FROM pg_roles UNION ALL SELECT 'public') r
                 WHERE CASE WHEN rolname = ? THEN has_database_privilege(rolname, current_database(), ?) END""", role, privileges));
     }
@@ -272,8 +273,8 @@ public final class RoleSharing {
                         .collect(Collectors.joining(" ", "CREATE ROLE " + name + " ", ""))),
                 groups.stream()
                         .filter(group -> memberships.containsKey(group.id()))
-                        .map(group ->
-                                "GRANT %s TO %s WITH %s".formatted(quoted(group.name()), name, memberships.get(group.id()))));
+                        .map(group -> "GRANT %s TO %s WITH %s"
+                                .formatted(quoted(group.name()), name, memberships.get(group.id()))));
     }
 
     private static Refused roleHasChanged() {
@@ -331,7 +332,8 @@ public final class RoleSharing {
         List<String> ids = roles.stream().map(SharedRole::id).toList();
         return rows.share(found.id(), ids)
                 // This statement wakes the database again if it has fallen asleep meanwhile.
-                .thenCompose(shared -> services.inDatabase(found.tenant(), found.row().spec(), other -> other.hasRows("SELECT")))
+                .thenCompose(shared ->
+                        services.inDatabase(found.tenant(), found.row().spec(), other -> other.hasRows("SELECT")))
                 .thenCompose(awake -> sync(found.id(), SharedRoles.Request.NONE))
                 .thenCompose(applied -> execute(session, found, sql))
                 .exceptionallyCompose(failure -> rows.unshare(found.id(), ids)

@@ -96,11 +96,14 @@ record RoleRequests(SiblingContext context) {
     private CompletionStage<Void> requireMayAsk(SiblingRequest request, Entry caller, Entry other) {
         return request.option(SiblingRequest.AS_ROLE)
                 .map(name -> rows().named(caller.spec().databaseId(), name)
-                        .thenCompose(role -> role.map(shared -> rows().isIn(other.spec().databaseId(), shared.id()))
+                        .thenCompose(role -> role.map(
+                                        shared -> rows().isIn(other.spec().databaseId(), shared.id()))
                                 .orElseGet(() -> completedStage(false))))
                 .orElseGet(() -> completedStage(true))
                 .thenAccept(visible -> {
-                    if (!visible || !context.enabled() || SessionRules.whyAlone(caller).isPresent()) {
+                    if (!visible
+                            || !context.enabled()
+                            || SessionRules.whyAlone(caller).isPresent()) {
                         throw Refusal.unknown(request.database());
                     }
                     if (!canRead(caller, other)) {

@@ -109,7 +109,17 @@ public record SealRequest(
 
     public SealRequest withShared(SharedLogins logins) {
         return new SealRequest(
-                timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, Optional.of(logins));
+                timeline,
+                image,
+                source,
+                cut,
+                notBefore,
+                contents,
+                owner,
+                build,
+                prepare,
+                passwords,
+                Optional.of(logins));
     }
 
     /**

@@ -229,9 +229,12 @@ record SealReplay(
                 server.prepare(preparation.get());
                 times.ended("prepare");
             }
-            if (preparation.isPresent() || !request.passwords().isEmpty() || request.shared().isPresent()) {
+            if (preparation.isPresent()
+                    || !request.passwords().isEmpty()
+                    || request.shared().isPresent()) {
                 kept = statements.finishBranch(
-                        request.passwords(), request.shared().map(SharedLogins::ids).orElse(Map.of()));
+                        request.passwords(),
+                        request.shared().map(SharedLogins::ids).orElse(Map.of()));
             }
             server.shutDown();
             times.ended("shutdown");

@@ -315,8 +315,9 @@ public final class Restoration {
                         || groupMove(database).isPresent()
                 ? Optional.empty()
                 : Optional.of(database.spec().databaseId());
-        Optional<String> source =
-                database.timelines().restoring().map(restore -> restore.from().source().databaseId());
+        Optional<String> source = database.timelines()
+                .restoring()
+                .map(restore -> restore.from().source().databaseId());
         advance(Trigger.SEAL);
         awaited = Optional.of(request.timeline());
         actor.pipe(

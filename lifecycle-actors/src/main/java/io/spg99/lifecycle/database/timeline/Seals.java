@@ -59,7 +59,8 @@ public final class Seals {
         return actor.services()
                 .catalog()
                 .sharedLoginsByIdOf(parentId.orElseThrow())
-                .thenApply(shared -> shared.map(byId -> withShared(request, byId)).orElse(request));
+                .thenApply(
+                        shared -> shared.map(byId -> withShared(request, byId)).orElse(request));
     }
 
     /** The passwords that the request has already take precedence. */
@@ -73,7 +74,8 @@ public final class Seals {
                 .sorted(Comparator.comparing(role -> role.getValue().role()))
                 .limit(SealRequest.MOST_PASSWORDS - passwords.size())
                 .toList();
-        // These come first, because a renamed role still has its old name there, under which it may have an own password.
+        // These come first, because a renamed role still has its old name there, under which it may have an own
+        // password.
         passwords.addAll(0, sent.stream().map(Map.Entry::getValue).toList());
         Map<String, String> ids =
                 sent.stream().collect(Collectors.toMap(role -> role.getValue().role(), Map.Entry::getKey));

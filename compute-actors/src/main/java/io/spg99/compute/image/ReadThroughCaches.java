@@ -275,13 +275,13 @@ public final class ReadThroughCaches implements AutoCloseable {
                 user,
                 laid.sizes(),
                 timed(new SnapshotBlocks(snapshot, reads)),
+                snapshot.manifest().end(),
                 settings.withCacheLimit(cacheLimit));
 
         HotBlocks hot = new HotBlocks(start.objects(), snapshot.manifest().timeline());
         Cache cache = new Cache(agent, start.store(), hot, reads, snapshot, generation, cacheLimit);
         caches.put(pgdata, cache);
         laid.tell(agent);
-        agent.firstSourceEndsAt(snapshot.manifest().end(), laid.sizes());
         reads.execute(() -> inherit(cache, start.prewarmList()));
     }
 

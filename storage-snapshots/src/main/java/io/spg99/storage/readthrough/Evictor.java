@@ -220,7 +220,7 @@ final class Evictor {
         return true;
     }
 
-    /** See {@link ReadThrough#firstSourceEndsAt}. */
+    /** Lets eviction compare dirty blocks with the first source. Must be called before {@link #switchSource}. */
     void describeFirstSource(Lsn end, ToIntFunction<RelationFile> sizes) {
         synchronized (lock) {
             sourceSizes = sizes;

@@ -114,6 +114,25 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
+     * Does the same for a source that ends at a known LSN, so that eviction can compare dirty blocks with it. The source
+     * has those in which only hint bits were set, as by a query of rows that no VACUUM has seen.
+     */
+    public static ReadThrough create(
+            Path pgdata,
+            Path shared,
+            OsUser user,
+            SortedMap<RelationFile, Integer> sizes,
+            BlockSource source,
+            Lsn sourceEnd,
+            ReadThroughSettings settings)
+            throws IOException {
+        ReadThrough agent = create(pgdata, shared, user, sizes, source, settings);
+        // A snapshot can also have files of unlogged relations, which change without a new LSN. They are not listed.
+        agent.evictor.describeFirstSource(sourceEnd, file -> sizes.getOrDefault(file, 0));
+        return agent;
+    }
+
+    /**
      * Starts to serve a directory that was prepared, or whose earlier agent has ended.
      *
      * @throws IOException if the file is not a presence map, or the socket cannot be created
@@ -257,12 +276,11 @@ public final class ReadThrough implements AutoCloseable {
     }
 
     /**
-     * Lets eviction compare dirty blocks with the first source too. It has those in which only hint bits were set, as by
-     * a query of rows that no VACUUM has seen. Call it before {@link #moveTo}.
+     * Says where the first source ends.
      *
-     * @param listed as for {@link #create}. A snapshot can also have files of unlogged relations, which change without
-     *     a new LSN and so must not be compared
+     * @deprecated pass that LSN to {@code create}
      */
+    @Deprecated
     public void firstSourceEndsAt(Lsn end, Map<RelationFile, Integer> listed) {
         evictor.describeFirstSource(end, file -> listed.getOrDefault(file, 0));
     }

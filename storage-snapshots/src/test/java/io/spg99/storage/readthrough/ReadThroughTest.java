@@ -100,6 +100,19 @@ class ReadThroughTest {
         agent = ReadThrough.open(pgdata, shared, self, source, settings);
     }
 
+    private void createOverSourceEndingAt(Lsn end, long cacheLimit) throws IOException {
+        agent.close();
+        shared = Files.createDirectory(root.resolve("created"));
+        agent = ReadThrough.create(
+                pgdata,
+                shared,
+                new OsUser("self", 0, 0, false),
+                new TreeMap<>(Map.of(TABLE, 100, SMALL, 2, SHARED, 20)),
+                source,
+                end,
+                withReadLimit(HANG.multipliedBy(2)).withCacheLimit(cacheLimit));
+    }
+
     @AfterEach
     void remove() throws IOException {
         agent.close();
@@ -620,7 +633,7 @@ class ReadThroughTest {
 
     @Test
     void givenBlocksThatOnlyGotHints_whenTheFirstSourceHasTheirVersion_thenTheyGoWithoutANewerOne() throws Exception {
-        agent.firstSourceEndsAt(new Lsn(Long.MAX_VALUE), Map.of(TABLE, sizes(TABLE)));
+        createOverSourceEndingAt(new Lsn(Long.MAX_VALUE), Long.MAX_VALUE);
         try (FileCalls process = process()) {
             String fd = process.call("open base/5/16384");
             process.call("write " + fd + " " + (10 * BLOCK + 100) + " 1 99");
@@ -1041,9 +1054,9 @@ class ReadThroughTest {
             throws Exception {
         Lsn first = new Lsn(100);
         Lsn next = new Lsn(Long.MAX_VALUE);
-        try (SharedDisk disk = withSmallShare();
+        createOverSourceEndingAt(first, 16L * BLOCK);
+        try (SharedDisk disk = new SharedDisk(() -> List.of(agent));
                 FileCalls process = process()) {
-            agent.firstSourceEndsAt(first, Map.of());
             String fd = process.call("create base/5/20000");
             process.call("write " + fd + " 0 " + 60 * BLOCK + " 99");
             awaitWhileLending(disk, () -> agent.needsSourceAfter(first));

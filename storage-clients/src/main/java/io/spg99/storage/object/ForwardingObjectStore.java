@@ -46,6 +46,11 @@ public abstract class ForwardingObjectStore implements ObjectStore {
     }
 
     @Override
+    public boolean isInMemory(ObjectRange range) {
+        return next.isInMemory(range);
+    }
+
+    @Override
     public byte[] reread(ObjectRange range) throws IOException {
         return next.reread(range);
     }

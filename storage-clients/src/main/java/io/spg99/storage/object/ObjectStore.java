@@ -66,6 +66,11 @@ public interface ObjectStore {
         return parts;
     }
 
+    /** Returns whether a read of this part would be answered from memory, without a request. Does not block. */
+    default boolean isInMemory(ObjectRange range) {
+        return false;
+    }
+
     /** Reads a part whose checksum was wrong again. A cache drops its copy and asks the storage behind it. */
     default byte[] reread(ObjectRange range) throws IOException {
         return read(range.key(), range.offset(), range.length());

@@ -76,11 +76,19 @@ public final class Basebackup {
 
     /** Returns a part of an object, if all of it is here. */
     Optional<byte[]> part(ObjectRange range) {
-        return Optional.ofNullable(parts.get(range.key()))
-                .map(copies -> copies.floorEntry(range.offset()))
-                .filter(copy -> range.end() - copy.getKey() <= copy.getValue().length)
+        return copyWith(range)
                 .map(copy -> Arrays.copyOfRange(
                         copy.getValue(), (int) (range.offset() - copy.getKey()), (int) (range.end() - copy.getKey())));
+    }
+
+    boolean has(ObjectRange range) {
+        return copyWith(range).isPresent();
+    }
+
+    private Optional<Map.Entry<Long, byte[]>> copyWith(ObjectRange range) {
+        return Optional.ofNullable(parts.get(range.key()))
+                .map(copies -> copies.floorEntry(range.offset()))
+                .filter(copy -> range.end() - copy.getKey() <= copy.getValue().length);
     }
 
     /** Returns a store that answers reads from these copies for some seconds, and passes all else to {@code next}. */

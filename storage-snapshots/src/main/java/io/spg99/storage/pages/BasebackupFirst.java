@@ -36,6 +36,11 @@ final class BasebackupFirst extends ForwardingObjectStore {
     }
 
     @Override
+    public boolean isInMemory(ObjectRange range) {
+        return copies.has(range);
+    }
+
+    @Override
     public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
         List<Optional<byte[]>> found = ranges.stream().map(copies::part).toList();
         List<ObjectRange> missing = IntStream.range(0, ranges.size())

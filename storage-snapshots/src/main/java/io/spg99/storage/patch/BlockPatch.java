@@ -30,7 +30,8 @@ public final class BlockPatch {
     }
 
     /**
-     * Writes the block that the patch at {@code offset} describes to {@code into}, from byte {@code at} on.
+     * Writes the block that the patch at {@code offset} describes to {@code into}, from byte {@code at} on. The
+     * array may end with the patch, without the zeros that fill it up.
      *
      * @throws IllegalArgumentException if the patch is malformed, or was made for another base
      */
@@ -51,6 +52,20 @@ public final class BlockPatch {
         }
     }
 
+    /** Returns how many bytes the patch at {@code offset} has without the zeros that fill it up. */
+    public static int length(byte[] patches, int offset) {
+        ByteBuffer patch = view(patches, offset);
+        int end = patch.remaining();
+        int length = Integer.BYTES;
+        int done = 0;
+        while (done < BLOCK && length + STEP <= end) {
+            int added = Short.toUnsignedInt(patch.getShort(offset + length));
+            done += added + Short.toUnsignedInt(patch.getShort(offset + length + Short.BYTES));
+            length += STEP + added;
+        }
+        return Math.min(length, end);
+    }
+
     static int checksum(byte[] base) {
         CRC32C crc = new CRC32C();
         crc.update(base, 0, BLOCK);
@@ -58,7 +73,8 @@ public final class BlockPatch {
     }
 
     private static ByteBuffer view(byte[] patches, int offset) {
-        return ByteBuffer.wrap(patches, offset, BLOCK).order(ByteOrder.LITTLE_ENDIAN);
+        return ByteBuffer.wrap(patches, offset, Math.min(BLOCK, patches.length - offset))
+                .order(ByteOrder.LITTLE_ENDIAN);
     }
 
     private static void require(boolean holds, String otherwise) {

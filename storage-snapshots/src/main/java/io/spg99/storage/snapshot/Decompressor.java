@@ -13,7 +13,9 @@ final class Decompressor implements AutoCloseable {
     private static final BlockingQueue<Decompressor> UNUSED = new ArrayBlockingQueue<>(16);
 
     final ZstdDecompressCtx context = new ZstdDecompressCtx();
-    final byte[] group = new byte[LayerFormat.GROUP * Blocks.SIZE];
+
+    /** The user may exchange it for another array of this size. */
+    byte[] group = new byte[LayerFormat.GROUP * Blocks.SIZE];
 
     private Decompressor() {}
 

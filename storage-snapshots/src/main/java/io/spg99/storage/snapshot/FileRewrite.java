@@ -27,6 +27,7 @@ final class FileRewrite {
 
     /** @param root the data directory. A file without written blocks need not exist there */
     List<Run> apply(FileChange file, Path root) throws IOException {
+        compaction.begin(file.known(), old);
         BitSet written = file.written();
         int next = 0;
         if (!written.isEmpty()) {
@@ -47,6 +48,7 @@ final class FileRewrite {
 
     /** Does the same for a patch file. */
     List<Run> apply(FileChange file, NewPatches patches) throws IOException {
+        compaction.begin(file.known(), old);
         byte[] patch = new byte[Blocks.SIZE];
         int next = 0;
         for (int at = file.written().nextSetBit(0); at >= 0; at = file.written().nextSetBit(next)) {

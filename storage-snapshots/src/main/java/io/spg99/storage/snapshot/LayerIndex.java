@@ -5,6 +5,7 @@ import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.wal.TimelineId;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /** Where the groups of one layer are, and their checksums. Immutable. */
@@ -81,6 +82,22 @@ final class LayerIndex implements IndexCache.Entry {
         return new ObjectRange(key, offsets[first], Math.toIntExact(offsets[last + 1] - offsets[first]));
     }
 
+    /** Returns the stored bytes of all groups that begin between the same multiples of {@code bytes} as this one. */
+    ObjectRange chunkWith(int group, int bytes) {
+        long start = offsets[group] / bytes * bytes;
+        return range(Math.min(group, firstFrom(start)), Math.max(group, firstFrom(start + bytes) - 1));
+    }
+
+    /** Returns the first group that begins at or after an offset, or the number of groups. */
+    private int firstFrom(long offset) {
+        int found = Arrays.binarySearch(offsets, 0, checksums.length, offset);
+        return found < 0 ? -found - 1 : found;
+    }
+
+    int blocksIn(int group) {
+        return LayerFormat.blocksIn(group, blocks);
+    }
+
     /** Returns whether these are the stored bytes of a group. */
     boolean matches(int group, byte[] stored) {
         return stored.length == range(group, group).length()
@@ -100,7 +117,7 @@ final class LayerIndex implements IndexCache.Entry {
         if (!LayerFormat.agree(LayerFormat.crc(stored, offset, length), checksums[group])) {
             throw new CorruptSnapshotException(key, "group=" + group + " has a wrong checksum");
         }
-        int expected = LayerFormat.blocksIn(group, blocks) * Blocks.SIZE;
+        int expected = blocksIn(group) * Blocks.SIZE;
         long size = context.decompressByteArray(into, at, expected, stored, offset, length);
         if (size != expected) {
             throw new CorruptSnapshotException(

@@ -113,8 +113,7 @@ public final class LayerRebuild {
      */
     public LostBases lostBases(Manifest original, Path scratch) throws IOException {
         SnapshotStore store = new SnapshotStore(layer.objects(), original.timeline());
-        // Only patches are read, and they are never in the base image.
-        bases = new LostBases(layer, uncopied, new SnapshotReader(store, original, scratch), scratch);
+        bases = new LostBases(layer, uncopied, SnapshotReader.withoutImage(store, original), scratch);
         return bases;
     }
 

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The layers of one manifest, by their number: their indexes, and the groups that were read last. Thread-safe. */
@@ -15,6 +16,23 @@ final class OpenLayers {
 
     /** Groups that are kept decompressed, 64 kB each. */
     static final int CACHED_GROUPS = 64;
+
+    private static final long HEAP = Runtime.getRuntime().maxMemory();
+
+    /** What scans leave for their next reads belongs to the process, so it does not grow with the awake databases. */
+    private static final LayerChunks CHUNKS = new LayerChunks(Math.min(HEAP / 16, 64 << 20));
+
+    /** Groups of patches, and the groups that a scan has used in part. */
+    private static final RecentlyUsed<KeptGroup, byte[][]> KEPT =
+            new RecentlyUsed<>(Math.min(HEAP / 64, 16 << 20), OpenLayers::heapBytes, System::nanoTime);
+
+    /** The heap that a group of {@link #KEPT} needs beside its bytes. */
+    private static final int OVERHEAD = 400;
+
+    private record KeptGroup(Object reader, int layer, int group, boolean hasPatches) {}
+
+    /** Stands for this object in the caches of the process, which must not keep its groups alive. */
+    private final Object identity = new Object();
 
     private final SnapshotStore store;
     private final List<Layer> layers;
@@ -63,15 +81,45 @@ final class OpenLayers {
         return index;
     }
 
-    synchronized byte @Nullable [] cachedGroup(int layer, int group) {
-        return groups.get(key(layer, group));
+    /** See {@link LayerChunks#read}. */
+    List<LayerChunks.Bytes> read(List<LayerChunks.Request> requests) throws IOException {
+        return CHUNKS.read(identity, store.objects(), requests);
     }
 
-    synchronized void keepGroup(int layer, int group, byte[] blocks) {
-        groups.put(key(layer, group), blocks);
-        if (groups.size() > CACHED_GROUPS) {
-            groups.pollFirstEntry();
+    void forget(LayerChunks.Request request) {
+        CHUNKS.forget(identity, request);
+    }
+
+    byte @Nullable [][] kept(int layer, int group, boolean hasPatches) {
+        return KEPT.get(new KeptGroup(identity, layer, group, hasPatches)).orElse(null);
+    }
+
+    /** @param blocks the verified blocks or patches of the group, and no bytes for an absent one */
+    void keep(int layer, int group, boolean hasPatches, byte[][] blocks) {
+        KEPT.putIfAbsent(new KeptGroup(identity, layer, group, hasPatches), blocks);
+    }
+
+    private static long heapBytes(byte[][] blocks) {
+        long bytes = OVERHEAD;
+        for (byte[] block : blocks) {
+            bytes += block.length;
         }
+        return bytes;
+    }
+
+    /** Returns false if the group is not cached, and otherwise the answer of {@code reader}, which must not keep it. */
+    synchronized boolean readCached(int layer, int group, Predicate<byte[]> reader) {
+        byte[] blocks = groups.get(key(layer, group));
+        return blocks != null && reader.test(blocks);
+    }
+
+    /** Takes the array, and returns an unused one of its size. New memory would cost as much as decompression. */
+    synchronized byte[] cache(int layer, int group, byte[] blocks) {
+        byte[] unused = groups.put(key(layer, group), blocks);
+        if (groups.size() > CACHED_GROUPS) {
+            unused = groups.pollFirstEntry().getValue();
+        }
+        return unused == null ? new byte[blocks.length] : unused;
     }
 
     private static long key(int layer, int group) {

@@ -137,7 +137,7 @@ public final class SnapshotBuilder {
         NewManifest manifest = new NewManifest(store, before.manifest(), usesTables(files), limits, names);
         int[] used = before.manifest().blocksInUse();
         long changed = subtractReplaced(files, used, manifest);
-        Compaction compaction = new Compaction(before.manifest().layers(), used, limits);
+        Compaction compaction = new Compaction(before.manifest(), used, limits);
         if (compacts) {
             compaction.plan(changed);
         }

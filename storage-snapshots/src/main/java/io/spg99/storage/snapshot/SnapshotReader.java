@@ -10,11 +10,12 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads blocks of one snapshot. However fragmented they are, a read asks object storage once for the run tables that
@@ -31,9 +32,12 @@ public final class SnapshotReader {
     /** Small files share groups, and a start reads some of them twice. */
     static final int KEPT_OF_FILES = OpenLayers.CACHED_GROUPS / 2;
 
+    /** A read belongs to a scan if it has more blocks than a group, and at least one in so many of those it spans. */
+    private static final int SPARSEST_SCAN = 8;
+
     private final SnapshotStore store;
     private final Manifest manifest;
-    private final Path image;
+    private final @Nullable Path image;
     private final OpenLayers layers;
     private final RunTables tables;
     private final boolean appliesPatches;
@@ -43,13 +47,18 @@ public final class SnapshotReader {
         this(store, manifest, image, manifest.hasPatches());
     }
 
-    private SnapshotReader(SnapshotStore store, Manifest manifest, Path image, boolean appliesPatches) {
+    private SnapshotReader(SnapshotStore store, Manifest manifest, @Nullable Path image, boolean appliesPatches) {
         this.store = store;
         this.manifest = manifest;
         this.image = image;
         this.layers = new OpenLayers(store, manifest.layers());
         this.tables = new RunTables(store, manifest);
         this.appliesPatches = appliesPatches;
+    }
+
+    /** Returns a reader for files that have no blocks in the base image, such as patch files. */
+    static SnapshotReader withoutImage(SnapshotStore store, Manifest manifest) {
+        return new SnapshotReader(store, manifest, null, manifest.hasPatches());
     }
 
     /** Returns a reader that gives the base of each block that has a patch. */
@@ -62,6 +71,9 @@ public final class SnapshotReader {
     }
 
     Path image() {
+        if (image == null) {
+            throw new IllegalStateException("this reader has no base image: image=" + manifest.image());
+        }
         return image;
     }
 
@@ -76,7 +88,7 @@ public final class SnapshotReader {
 
     /** Of another snapshot of the same timeline. */
     public SnapshotReader at(Manifest other) {
-        return new SnapshotReader(store, other, image);
+        return new SnapshotReader(store, other, image, other.hasPatches());
     }
 
     /** Blocks of a file; 0 if the snapshot does not have it. */
@@ -103,7 +115,9 @@ public final class SnapshotReader {
     }
 
     byte[] block(SnapshotFile file, int number) throws IOException {
-        return fetch(List.of(new FilePart(file, number, 1)), KEPT_OF_A_RANGE);
+        byte[] block = new byte[Blocks.SIZE];
+        fetch(List.of(new FilePart(file, number, 1)), block, KEPT_OF_A_RANGE, false);
+        return block;
     }
 
     /** Receives parts of files in order. A long part arrives in several pieces. */
@@ -115,6 +129,7 @@ public final class SnapshotReader {
 
     /** Reads any number of blocks of any files, in batches of bounded size. */
     void read(List<FilePart> parts, PartSink sink) throws IOException {
+        byte[] bytes = new byte[(int) Math.min(BLOCKS_AT_ONCE, blocksOf(parts)) * Blocks.SIZE];
         List<FilePart> batch = new ArrayList<>();
         int room = BLOCKS_AT_ONCE;
         for (FilePart part : parts) {
@@ -125,17 +140,25 @@ public final class SnapshotReader {
                 done += count;
                 room -= count;
                 if (room == 0) {
-                    deliver(batch, sink);
+                    deliver(batch, bytes, sink);
                     batch.clear();
                     room = BLOCKS_AT_ONCE;
                 }
             }
         }
-        deliver(batch, sink);
+        deliver(batch, bytes, sink);
     }
 
-    private void deliver(List<FilePart> batch, PartSink sink) throws IOException {
-        byte[] bytes = fetch(batch, KEPT_OF_FILES);
+    private static long blocksOf(List<FilePart> parts) {
+        long blocks = 0;
+        for (FilePart part : parts) {
+            blocks += part.count();
+        }
+        return blocks;
+    }
+
+    private void deliver(List<FilePart> batch, byte[] bytes, PartSink sink) throws IOException {
+        fetch(batch, bytes, KEPT_OF_FILES, false);
         int offset = 0;
         for (FilePart part : batch) {
             sink.accept(part, bytes, offset);
@@ -150,79 +173,111 @@ public final class SnapshotReader {
      */
     byte[] read(List<BlockRange> ranges) throws IOException {
         List<FilePart> parts = new ArrayList<>(ranges.size());
+        RelationFile previous = null;
         for (BlockRange range : ranges) {
-            parts.add(new FilePart(file(range), range.first(), range.count()));
+            SnapshotFile file = range.file().equals(previous) ? parts.getLast().file() : file(range);
+            parts.add(new FilePart(file, range.first(), range.count()));
+            previous = range.file();
         }
-        return fetch(parts, parts.size() == 1 ? KEPT_OF_A_RANGE : 0);
-    }
-
-    private byte[] fetch(List<FilePart> parts, int keepUpTo) throws IOException {
-        byte[] result = new byte
-                [Math.multiplyExact(parts.stream().mapToInt(FilePart::count).sum(), Blocks.SIZE)];
-        ScatteredRead scattered = scatteredRead(result);
-        List<PatchRead.Patches> patches = new ArrayList<>();
-        for (Located blocks : locate(parts)) {
-            if (blocks.arePatches() && blocks.run().layer() >= 0) {
-                patches.add(new PatchRead.Patches(blocks.file(), blocks.run(), blocks.offset()));
-            } else if (blocks.run().layer() >= 0) {
-                scattered.want(blocks.file(), blocks.run(), blocks.offset());
-            } else if (blocks.run().isIn(SnapshotFile.IMAGE)) {
-                readImage(blocks.file(), blocks.run(), result, blocks.offset());
-            }
-        }
-        PatchRead patching = new PatchRead(patches, scattered);
-        scattered.read(keepUpTo);
-        patching.applyTo(result);
+        byte[] result = new byte[Math.toIntExact(blocksOf(parts) * Blocks.SIZE)];
+        fetch(parts, result, parts.size() == 1 ? KEPT_OF_A_RANGE : 0, isOfScan(parts));
         return result;
     }
 
-    ScatteredRead scatteredRead(byte[] result) {
-        return new ScatteredRead(store.objects(), layers, result);
+    /** A scan skips the blocks that are local already, so its read can have several parts. */
+    private static boolean isOfScan(List<FilePart> parts) {
+        long blocks = blocksOf(parts);
+        if (blocks <= LayerFormat.GROUP || endOfFile(parts, 0) < parts.size()) {
+            return false;
+        }
+        FilePart last = parts.getLast();
+        int span = last.first() + last.count() - parts.getFirst().first();
+        return span >= blocks && span <= SPARSEST_SCAN * blocks;
     }
 
-    /** @param offset of the run's first block in the result of a read */
-    private record Located(SnapshotFile file, SnapshotFile.Run run, int offset, boolean arePatches) {}
-
-    /** @param offset of the part's first block in the result of a read */
-    private record Wanted(FilePart part, int offset, boolean arePatches) {}
-
-    /** The runs of these parts in their order, and then those of their patch files. */
-    private List<Located> locate(List<FilePart> parts) throws IOException {
-        List<Wanted> wanted = new ArrayList<>(parts.size());
-        int offset = 0;
-        for (FilePart part : parts) {
-            wanted.add(new Wanted(part, offset, false));
-            offset += part.count() * Blocks.SIZE;
+    /** Returns the number of the first part after {@code from} that belongs to another file. */
+    private static int endOfFile(List<FilePart> parts, int from) {
+        String path = parts.get(from).file().path();
+        int end = from + 1;
+        while (end < parts.size() && parts.get(end).file().path().equals(path)) {
+            end++;
         }
-        if (appliesPatches) {
-            wanted.addAll(
-                    wanted.stream().flatMap(data -> patchesOf(data).stream()).toList());
-        }
-        List<Located> located = new ArrayList<>();
-        tables.forEach(wanted.stream().map(one -> one.part().file()).toList(), (i, runs) -> {
-            Wanted one = wanted.get(i);
-            FilePart part = one.part();
-            for (SnapshotFile.Run run : runs.of(part.first(), part.count())) {
-                int at = one.offset() + (run.first() - part.first()) * Blocks.SIZE;
-                located.add(new Located(part.file(), run, at, one.arePatches()));
+        return end;
+    }
+
+    /** @param result gets the blocks from its first byte on, whatever it held before */
+    private void fetch(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan) throws IOException {
+        ScatteredRead scattered = new ScatteredRead(store.objects(), layers, result, isOfScan);
+        PatchRead patches = new PatchRead(scattered);
+        locate(parts, (file, run, offset, arePatches) -> {
+            if (arePatches) {
+                patches.want(file, run, offset);
+            } else if (run.layer() >= 0) {
+                scattered.want(file, run, offset);
+            } else if (run.isIn(SnapshotFile.IMAGE)) {
+                readImage(file, run, result, offset);
+            } else {
+                Arrays.fill(result, offset, offset + run.count() * Blocks.SIZE, (byte) 0);
             }
         });
-        return located;
+        scattered.read(keepUpTo);
+        patches.applyTo(result);
     }
 
-    private Optional<Wanted> patchesOf(Wanted data) {
-        FilePart part = data.part();
-        return PatchFiles.of(manifest, part.file())
-                .map(file -> new Wanted(new FilePart(file, part.first(), part.count()), data.offset(), true));
+    ScatteredRead scatteredRead(byte[] result) {
+        return new ScatteredRead(store.objects(), layers, result, false);
+    }
+
+    @FunctionalInterface
+    private interface RunVisitor {
+        /** @param offset of the run's first block in the result of a read */
+        void visit(SnapshotFile file, SnapshotFile.Run run, int offset, boolean arePatches) throws IOException;
+    }
+
+    /**
+     * Consecutive parts of a read that are looked up in one file, which is their own or its patch file.
+     *
+     * @param offset of their first block in the result
+     */
+    private record Lookup(SnapshotFile file, List<FilePart> parts, int offset, boolean arePatches) {}
+
+    /** Visits the runs of these parts in their order, and the runs of their patch files that have patches. */
+    private void locate(List<FilePart> parts, RunVisitor visitor) throws IOException {
+        List<Lookup> lookups = new ArrayList<>();
+        long blocks = 0;
+        for (int from = 0; from < parts.size(); ) {
+            List<FilePart> ofFile = parts.subList(from, endOfFile(parts, from));
+            SnapshotFile file = ofFile.getFirst().file();
+            int offset = (int) (blocks * Blocks.SIZE);
+            lookups.add(new Lookup(file, ofFile, offset, false));
+            if (appliesPatches) {
+                PatchFiles.of(manifest, file).ifPresent(found -> lookups.add(new Lookup(found, ofFile, offset, true)));
+            }
+            blocks += blocksOf(ofFile);
+            from += ofFile.size();
+        }
+        tables.forEach(lookups.stream().map(Lookup::file).toList(), (i, runs) -> {
+            Lookup lookup = lookups.get(i);
+            int offset = lookup.offset();
+            for (FilePart part : lookup.parts()) {
+                for (SnapshotFile.Run run : runs.of(part.first(), part.count())) {
+                    if (!lookup.arePatches() || run.layer() >= 0) {
+                        visitor.visit(lookup.file(), run, offset, lookup.arePatches());
+                    }
+                    offset += run.count() * Blocks.SIZE;
+                }
+            }
+        });
     }
 
     /** Reads the blocks of these parts that are in layers, and discards them. It does not need the base image. */
     void touch(List<FilePart> parts) throws IOException {
-        List<FilePart> stored = locate(parts).stream()
-                .filter(blocks -> blocks.run().layer() >= 0 && !blocks.arePatches())
-                .map(blocks -> new FilePart(
-                        blocks.file(), blocks.run().first(), blocks.run().count()))
-                .toList();
+        List<FilePart> stored = new ArrayList<>();
+        locate(parts, (file, run, offset, arePatches) -> {
+            if (run.layer() >= 0 && !arePatches) {
+                stored.add(new FilePart(file, run.first(), run.count()));
+            }
+        });
         read(stored, (part, bytes, offset) -> {});
     }
 
@@ -266,8 +321,9 @@ public final class SnapshotReader {
     private void readImage(SnapshotFile file, SnapshotFile.Run run, byte[] result, int offset) throws IOException {
         long start = (long) run.first() * Blocks.SIZE;
         int length = (int) Math.min((long) run.count() * Blocks.SIZE, file.size() - start);
+        Arrays.fill(result, offset + length, offset + run.count() * Blocks.SIZE, (byte) 0);
         ByteBuffer into = ByteBuffer.wrap(result, offset, length).slice();
-        try (FileChannel channel = FileChannel.open(image.resolve(file.path()), StandardOpenOption.READ)) {
+        try (FileChannel channel = FileChannel.open(image().resolve(file.path()), StandardOpenOption.READ)) {
             while (into.hasRemaining()) {
                 if (channel.read(into, start + into.position()) < 0) {
                     throw new EOFException("base image lacks a block: image=" + manifest.image() + " path="

@@ -47,7 +47,11 @@ class BlockPatchTest {
 
     private static byte[] applied(byte[] patch, byte[] base) {
         byte[] result = new byte[BLOCK];
-        BlockPatch.apply(Arrays.copyOf(patch, BLOCK), 0, base, result, 0);
+        byte[] stored = Arrays.copyOf(patch, BLOCK);
+        BlockPatch.apply(stored, 0, base, result, 0);
+        byte[] fromTrimmed = new byte[BLOCK];
+        BlockPatch.apply(Arrays.copyOf(stored, BlockPatch.length(stored, 0)), 0, base, fromTrimmed, 0);
+        assertArrayEquals(result, fromTrimmed);
         return result;
     }
 
@@ -62,6 +66,7 @@ class BlockPatchTest {
                 patched++;
                 int length = patch.get().length;
                 assertArrayEquals(block, applied(patch.get(), base));
+                assertEquals(length, BlockPatch.length(Arrays.copyOf(patch.get(), BLOCK), 0));
                 assertArrayEquals(
                         patch.get(),
                         new PatchEncoder().encode(base, block, length).orElseThrow());

@@ -222,7 +222,9 @@ class PatchedSnapshotTest {
         assertArrayEquals(used, made.blocksInUse());
         assertFalse(ofPatches.intersects(ofBlocks));
         long held = made.layers().stream().mapToLong(Layer::blocks).sum();
-        assertTrue(held <= 2 * made.storedBytes() / Blocks.SIZE + 2L * LIMITS.layerBlocks(), "held=" + held);
+        long patches = ofPatches.stream().mapToLong(layer -> used[layer]).sum();
+        long blocks = ofBlocks.stream().mapToLong(layer -> used[layer]).sum();
+        assertTrue(held <= 2 * blocks + 4 * patches + 2L * LIMITS.layerBlocks(), "held=" + held);
         assertTrue(made.file(PatchFiles.pathFor("base/5/1259")).isEmpty(), "a catalog has no patches");
         assertTrue(made.file(PatchFiles.pathFor(TABLE + "_vm")).isEmpty(), "a map has no patches");
     }

@@ -215,6 +215,16 @@ groups:
           summary: Snapshots are behind on {{ $labels.instance }}
           description: One database has {{ $value | humanize1024 }}B of WAL after its newest snapshot.
           runbook_url: operations/alerts.md#spg99snapshotslagging
+      - alert: Spg99RecoverySlow
+        # The estimate falls with each snapshot, so a single value says little.
+        expr: avg_over_time(spg99_recovery_estimate_seconds[5m]) > (spg99_recovery_bound_seconds > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A recovery would be slow on {{ $labels.instance }}
+          description: One database would need about {{ $value | humanizeDuration }} to replay its WAL after a crash.
+          runbook_url: operations/alerts.md#spg99recoveryslow
       - alert: Spg99ArchiveLagging
         expr: spg99_archive_lag_seconds > 60
         for: 1m

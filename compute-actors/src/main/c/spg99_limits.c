@@ -4,11 +4,12 @@
  * The library is loaded twice. LD_PRELOAD puts it in front of the calls with which PostgreSQL extends a file, and
  * shared_preload_libraries then calls _PG_init in the postmaster. The limits are in a file that every process maps, so
  * the agent's changes apply at once, and SQL cannot reach them.
- * A second such file has the rate to which the agent slows large transactions while snapshots lag behind.
+ * A second such file has the rates to which the agent slows writes while snapshots lag behind.
  *
  * This file decides to whom the limits apply. The other parts are in the directory spg99_limits:
  *
  *    file_calls.c  intercepts the calls that write to a file
+ *    pace.c        says how long a process must wait for snapshots
  *    storage.c     refuses to extend a file beyond the limit
  *    vacuum.c      lets indexes reuse the pages that a VACUUM has emptied
  *    wal_rate.c    makes a process wait that has written WAL too fast
@@ -42,6 +43,9 @@ static enum activity {
     NESTED,  /* a statement that a trigger or an index expression runs within such a statement, or within autovacuum */
 } activity;
 
+/* Whether the statement that began last is a command such as VACUUM, and not a query. */
+static bool in_utility;
+
 /*** To whom the limits apply ***/
 
 /* The agent logs in as the bootstrap superuser. Recovery and PostgreSQL's other processes have other types. */
@@ -57,6 +61,13 @@ bool
 is_limited_in_rate(void)
 {
     return is_tenant() || (MyBackendType == B_AUTOVAC_WORKER && activity == NESTED);
+}
+
+/* A query that only reads may still write WAL, when it removes dead rows. VACUUM writes without a transaction ID. */
+bool
+is_writing(void)
+{
+    return GetTopTransactionIdIfAny() != 0 || (in_utility && !XactReadOnly);
 }
 
 bool
@@ -135,6 +146,7 @@ limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Proc
                ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *destination,
                QueryCompletion *completion)
 {
+    in_utility = true;
     RUN_AS(activity_of(planned->utilityStmt),
            run_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion));
 }
@@ -142,6 +154,7 @@ limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Proc
 static void
 limits_run(QueryDesc *execution, ScanDirection direction, uint64_t count, bool once)
 {
+    in_utility = false;
     RUN_AS(activity_of_write(), next_run(execution, direction, count, once));
 }
 

@@ -1657,6 +1657,7 @@ extern int wal_level;
 extern int wal_segment_size;
 
 extern XLogRecPtr GetFlushRecPtr(uint32_t *timeline);
+extern XLogRecPtr GetXLogInsertRecPtr(void);
 extern XLogReaderState *XLogReaderAllocate(int segment_size, const char *path, XLogReaderRoutine *routine, void *state);
 extern void XLogBeginRead(XLogReaderState *reader, XLogRecPtr position);
 extern XLogRecord *XLogReadRecord(XLogReaderState *reader, char **problem);

@@ -49,6 +49,9 @@ before_write(int file, off_t end)
     {
         if (*my_wait_event_info == WAIT_EVENT_DATA_FILE_EXTEND)
             before_extension(file, end);
+        /* PostgreSQL writes WAL in a critical section, and only once its shared memory exists. */
+        if (CritSectionCount != 0)
+            pace->wal_end = GetXLogInsertRecPtr();
         /* This is how a statement that is running already learns of a new rate. */
         watch_wal_rate();
     }

@@ -3,6 +3,7 @@
 #define SPG99_LIMITS_H
 
 #include <stdatomic.h>
+#include <time.h>
 
 #include "spg99_postgres.h"
 
@@ -16,6 +17,7 @@
 #pragma weak GetAuthenticatedUserId
 #pragma weak GetTopTransactionId
 #pragma weak GetTopTransactionIdIfAny
+#pragma weak GetXLogInsertRecPtr
 #pragma weak InterruptHoldoffCount
 #pragma weak InterruptPending
 #pragma weak IsTransactionState
@@ -28,9 +30,11 @@
 #pragma weak ProcessInterrupts
 #pragma weak ProcessUtility_hook
 #pragma weak QueryCancelPending
+#pragma weak RegisterResourceReleaseCallback
 #pragma weak RegisterXactCallback
 #pragma weak TransactionTimeoutPending
 #pragma weak WaitEventExtensionNew
+#pragma weak XactReadOnly
 #pragma weak am_db_walsender
 #pragma weak copyObjectImpl
 #pragma weak defGetBoolean
@@ -50,6 +54,17 @@
 #pragma weak standard_ExecutorRun
 #pragma weak standard_ProcessUtility
 
+#define SECOND_NS INT64_C(1000000000)
+
+static inline int64_t
+now_ns(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (int64_t) now.tv_sec * SECOND_NS + now.tv_nsec;
+}
+
 /* The file that the agent writes (LimitsLibrary.java). Zero means no limit. */
 struct limits
 {
@@ -57,12 +72,14 @@ struct limits
     _Atomic int64_t wal_rate; /* bytes per second */
 };
 
-/* The file through which the agent slows large transactions (PaceFile.java). */
+/* The file through which the agent slows writes (PaceFile.java). A rate is in bytes per second, and zero slows nothing. */
 struct pace
 {
-    _Atomic int64_t rate;      /* bytes per second; zero means that nothing is slowed */
-    _Atomic int64_t until_ns;  /* when the rate ends unless the agent renews it, on CLOCK_MONOTONIC */
+    _Atomic int64_t large_rate;
+    _Atomic int64_t small_rate;
+    _Atomic int64_t until_ns;  /* when the rates end unless the agent renews them, on CLOCK_MONOTONIC */
     _Atomic int64_t waited_ns; /* the server's processes add to this */
+    _Atomic uint64_t wal_end;  /* they set this when they write WAL to its file */
 };
 
 /* The file to which all servers of a node add (LimitCounters.java). */
@@ -73,6 +90,13 @@ struct counters
     _Atomic int64_t paced_ns;
 };
 
+struct pace_account
+{
+    _Atomic int64_t written; /* the bytes of WAL that were charged */
+    _Atomic int64_t paid;    /* the bytes that the rate has allowed */
+    _Atomic int64_t paid_ns; /* when paid was last raised */
+};
+
 /* The memory that the processes of one server share. */
 struct accounts
 {
@@ -81,7 +105,8 @@ struct accounts
     _Atomic int64_t uncounted_bytes; /* the size at the last measurement, less grown_bytes at that time */
     _Atomic int64_t rate;            /* the rate for which paid_until_ns was computed */
     _Atomic int64_t paid_until_ns;   /* when all WAL so far would have been written at that rate */
-    _Atomic int64_t paced_until_ns;  /* the same for the WAL of large transactions and the rate of the pace */
+    struct pace_account large;
+    struct pace_account small;
 };
 
 /* A preloaded library comes first in every symbol lookup, so it must export only the calls that it intercepts. */
@@ -97,6 +122,15 @@ extern struct accounts *accounts;
 
 bool is_limited_in_size(void);
 bool is_limited_in_rate(void);
+bool is_writing(void);
+
+/* pace.c */
+
+bool is_large_transaction(void);
+void end_paced_transaction(bool committed);
+bool has_pace(void);
+void charge_pace(int64_t bytes);
+int64_t remaining_for_pace_ns(bool large);
 
 /* storage.c */
 

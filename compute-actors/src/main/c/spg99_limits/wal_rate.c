@@ -9,18 +9,16 @@
  * passes through emit_log_hook. So a process that must wait asks itself for the report, waits in the hook, and drops
  * the report's lines. A timer of CPU time looks whether it must, so an idle session is never woken.
  *
- * The pace is a second rate, with a clock of its own. It applies only to large transactions.
+ * The pace (pace.c) is a second rate. Only a large transaction waits for it during a statement. The other waits for it
+ * come after the commit, where the process holds no locks, and no timeout can turn the wait into an error.
  */
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/time.h>
-#include <time.h>
 
 #include "limits.h"
 #include "../spg99_support.h"
-
-#define SECOND_NS INT64_C(1000000000)
 
 /* After a pause, the WAL of this much time may be written without a wait. */
 #define BURST_NS SECOND_NS
@@ -31,11 +29,7 @@
 /* The report takes some time too, so a statement goes on until it has to wait this long. */
 #define SHORTEST_WAIT_NS (SECOND_NS / 50)
 
-/* The pace applies once a transaction has written this much WAL. */
-#define LARGE_TRANSACTION_BYTES (256 * 1024)
-
-/* The pace changes every second, so WAL that was charged at a low one must not hold processes back for long. */
-#define LONGEST_PACED_WAIT_NS (2 * SECOND_NS)
+#define PACE_EVENT "SnapshotLag"
 
 #define TIMER_US 4000
 #define NAP_US 10000
@@ -47,19 +41,12 @@ static _Atomic bool watching;          /* the timer runs */
 static _Atomic uint64_t charged_bytes; /* the part of pgWalUsage.wal_bytes that is charged */
 static _Atomic int64_t resume_ns;      /* the process must wait until then, */
 static _Atomic int64_t resume_rate;    /* unless the rate is no longer this one */
-static _Atomic int64_t paced_ns;       /* the pace makes the process wait until then */
-static _Atomic uint64_t earlier_bytes; /* the part of pgWalUsage.wal_bytes that earlier transactions wrote */
 static _Atomic bool report_requested;
 static bool dropping_report;
 
-static int64_t
-now_ns(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (int64_t) now.tv_sec * SECOND_NS + now.tv_nsec;
-}
+/* Of the transaction that is committing. */
+static uint32_t wait_after_commit; /* the wait event, or zero if it need not wait for the pace */
+static bool committing_large;
 
 static int64_t
 uncharged_bytes(void)
@@ -67,20 +54,9 @@ uncharged_bytes(void)
     return (int64_t) (pgWalUsage.wal_bytes - charged_bytes);
 }
 
-/* Returns zero if the pace does not apply to the current transaction. */
+/* Advances a shared clock by the time that the bytes take at the rate, and returns its new time. */
 static int64_t
-paced_rate(void)
-{
-    int64_t rate = pace->rate;
-
-    if (rate <= 0 || pgWalUsage.wal_bytes - earlier_bytes < LARGE_TRANSACTION_BYTES)
-        return 0;
-    return now_ns() < pace->until_ns ? rate : 0;
-}
-
-/* Advances a shared clock by the time that the bytes take at the rate, but not beyond latest. Returns its new time. */
-static int64_t
-advance(_Atomic int64_t *clock, int64_t bytes, int64_t rate, int64_t latest)
+advance(_Atomic int64_t *clock, int64_t bytes, int64_t rate)
 {
     int64_t earliest = now_ns() - BURST_NS;
     int64_t before = *clock;
@@ -89,8 +65,6 @@ advance(_Atomic int64_t *clock, int64_t bytes, int64_t rate, int64_t latest)
     do
     {
         after = (before > earliest ? before : earliest) + (int64_t) ((double) bytes / (double) rate * SECOND_NS);
-        if (after > latest)
-            after = latest;
     } while (!atomic_compare_exchange_weak(clock, &before, after));
     return after;
 }
@@ -100,20 +74,19 @@ static void
 charge(void)
 {
     int64_t rate = limits->wal_rate;
-    int64_t paced = paced_rate();
     uint64_t written = pgWalUsage.wal_bytes;
     int64_t bytes = (int64_t) (written - atomic_exchange(&charged_bytes, written));
 
     if (bytes <= 0)
         return;
-    if (paced != 0)
-        paced_ns = advance(&accounts->paced_until_ns, bytes, paced, now_ns() + LONGEST_PACED_WAIT_NS);
+    if (is_writing())
+        charge_pace(bytes);
     /* A new rate cancels the debt, or raising a rate that was far too low would not help. */
     if (atomic_exchange(&accounts->rate, rate) != rate)
         accounts->paid_until_ns = 0;
     if (rate != 0)
     {
-        resume_ns = advance(&accounts->paid_until_ns, bytes, rate, INT64_MAX);
+        resume_ns = advance(&accounts->paid_until_ns, bytes, rate);
         resume_rate = rate;
     }
 }
@@ -125,24 +98,28 @@ remaining_for_limit_ns(void)
 }
 
 static int64_t
-remaining_for_pace_ns(void)
+remaining_in_statement_ns(void)
 {
-    return paced_rate() != 0 ? paced_ns - now_ns() : 0;
+    return is_large_transaction() && is_writing() ? remaining_for_pace_ns(true) : 0;
+}
+
+static int64_t
+remaining_after_commit_ns(void)
+{
+    return remaining_for_pace_ns(committing_large);
 }
 
 /*
- * Every lightweight lock holds interrupts. The latch is left alone, because the caller may be about to wait on it.
- * Interrupts that do not end the statement do not end a wait, because a session could cause those as often as it likes.
+ * The latch is left alone, because the caller may be about to wait on it. Interrupts that do not end the statement do
+ * not end a wait, because a session could cause those as often as it likes.
  */
 static void
-wait_for(int64_t (*remaining_ns)(void), const char *event, _Atomic int64_t *counter, _Atomic int64_t *own_counter)
+wait_for(int64_t (*remaining_ns)(void), uint32_t event, _Atomic int64_t *counter, _Atomic int64_t *own_counter)
 {
     uint32_t outer_event = *my_wait_event_info;
     int64_t began = now_ns();
 
-    if (remaining_ns() <= 0 || InterruptHoldoffCount != 0 || CritSectionCount != 0 || !IsTransactionState())
-        return;
-    *my_wait_event_info = WaitEventExtensionNew(event);
+    *my_wait_event_info = event;
     for (int64_t left = remaining_ns(); left > 0 && !is_cancelled(); left = remaining_ns())
     {
         int64_t ended;
@@ -157,11 +134,26 @@ wait_for(int64_t (*remaining_ns)(void), const char *event, _Atomic int64_t *coun
     *my_wait_event_info = outer_event;
 }
 
-static void
-wait_for_rate(void)
+/* Every lightweight lock holds interrupts. */
+static bool
+may_wait_in_transaction(void)
 {
-    wait_for(remaining_for_limit_ns, "WalRateLimit", &counters->waited_ns, NULL);
-    wait_for(remaining_for_pace_ns, "SnapshotLag", &counters->paced_ns, &pace->waited_ns);
+    return InterruptHoldoffCount == 0 && CritSectionCount == 0 && IsTransactionState();
+}
+
+static void
+wait_for_limit(void)
+{
+    if (remaining_for_limit_ns() > 0 && may_wait_in_transaction())
+        wait_for(remaining_for_limit_ns, WaitEventExtensionNew("WalRateLimit"), &counters->waited_ns, NULL);
+}
+
+static void
+wait_in_statement(void)
+{
+    wait_for_limit();
+    if (remaining_in_statement_ns() > 0 && may_wait_in_transaction())
+        wait_for(remaining_in_statement_ns, WaitEventExtensionNew(PACE_EVENT), &counters->paced_ns, &pace->waited_ns);
 }
 
 /*** During a statement ***/
@@ -169,7 +161,7 @@ wait_for_rate(void)
 static bool
 has_rate(void)
 {
-    return limits->wal_rate != 0 || paced_rate() != 0;
+    return limits->wal_rate != 0 || has_pace();
 }
 
 static void
@@ -178,7 +170,7 @@ request_wait_if_due(void)
     if (uncharged_bytes() < CHUNK_BYTES)
         return;
     charge();
-    if (remaining_for_limit_ns() >= SHORTEST_WAIT_NS || remaining_for_pace_ns() >= SHORTEST_WAIT_NS)
+    if (remaining_for_limit_ns() >= SHORTEST_WAIT_NS || remaining_in_statement_ns() >= SHORTEST_WAIT_NS)
     {
         report_requested = true;
         LogMemoryContextPending = true;
@@ -250,7 +242,7 @@ wait_in_report(ErrorData *line)
     {
         line->output_to_server = false;
         if (is_first)
-            wait_for_rate();
+            wait_in_statement();
     }
     else if (next_emit_log)
         next_emit_log(line);
@@ -264,15 +256,33 @@ wait_before_commit(XactEvent event, void *argument)
 {
     (void) argument;
     if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
-        earlier_bytes = pgWalUsage.wal_bytes;
+        end_paced_transaction(event != XACT_EVENT_ABORT);
     if (!watching || (event != XACT_EVENT_PRE_COMMIT && event != XACT_EVENT_PRE_PREPARE) || !is_limited_in_rate())
         return;
     if (GetTopTransactionIdIfAny() == 0 && uncharged_bytes() < CHUNK_BYTES)
         return;
     charge();
-    wait_for_rate();
+    wait_for_limit();
     if (InterruptPending)
         ProcessInterrupts();
+    committing_large = is_large_transaction();
+    /* Naming the event can fail, which it must not do after the commit. */
+    if (is_writing() && remaining_after_commit_ns() > 0)
+        wait_after_commit = WaitEventExtensionNew(PACE_EVENT);
+}
+
+/* The transaction is visible and its locks are free. A cancel only ends the wait. */
+static void
+wait_after_locks(ResourceReleasePhase phase, bool committed, bool top_level, void *argument)
+{
+    uint32_t event = wait_after_commit;
+
+    (void) argument;
+    if (event == 0 || phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level)
+        return;
+    wait_after_commit = 0;
+    if (committed)
+        wait_for(remaining_after_commit_ns, event, &counters->paced_ns, &pace->waited_ns);
 }
 
 void
@@ -281,4 +291,5 @@ install_wal_rate(void)
     next_emit_log = emit_log_hook;
     emit_log_hook = wait_in_report;
     RegisterXactCallback(wait_before_commit, NULL);
+    RegisterResourceReleaseCallback(wait_after_locks, NULL);
 }

@@ -321,6 +321,24 @@ tests:
 
   - interval: 1m
     input_series:
+      - series: 'spg99_recovery_estimate_seconds{job="spg99", instance="db1"}'
+        values: 2+0x9 23 45 45 23 45 45 23 45 45 23 45 45 23 45 45 2+0x20
+      - series: 'spg99_recovery_bound_seconds{job="spg99", instance="db1"}'
+        values: 30+0x45
+      - series: 'spg99_recovery_estimate_seconds{job="spg99", instance="db2"}'
+        values: 100+0x45
+      - series: 'spg99_recovery_bound_seconds{job="spg99", instance="db2"}'
+        values: 0+0x45
+      - *up
+    promql_expr_test:
+      - {expr: *firing, eval_time: 9m}
+      - expr: *firing
+        eval_time: 22m
+        exp_samples: [{labels: '{alertname="Spg99RecoverySlow", job="spg99", instance="db1"}', value: 1}]
+      - {expr: *firing, eval_time: 35m}
+
+  - interval: 1m
+    input_series:
       - series: 'spg99_archive_lag_seconds{job="spg99", instance="db1"}'
         values: 9+0x9 90+0x39 9+0x20
       - *up

@@ -8,7 +8,7 @@ import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } 
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { isLost } from './contact.js';
 import { Feed } from './feed.js';
-import { ago, count, moment, size } from './format.js';
+import { ago, count, milliseconds, moment, size } from './format.js';
 import { happeningView } from './happenings.js';
 import { LaterPage, withStyle } from './later.js';
 import * as live from './live.js';
@@ -488,6 +488,7 @@ export class DatabasePage {
 
   /** @param {Database} database */
   detailsView(database) {
+    const recovery = database.estimated_recovery_seconds;
     /** @type {[string, unknown][]} */
     const facts = [
       ['created', moment(database.created_at)],
@@ -497,6 +498,7 @@ export class DatabasePage {
       ['node', database.worker_id],
       ['wal_end', database.wal_lsn],
       ['snapshot', database.snapshot_lsn],
+      ['recovery_time', recovery === undefined ? null : milliseconds(recovery * 1000)],
       ['why_profile', database.scale_reason],
       ['last_error', database.last_error],
       ['id', html`<code>${database.id}</code>`],

@@ -41,6 +41,7 @@
  * @property {number | null} storage_bytes
  * @property {string | null} wal_lsn
  * @property {string | null} snapshot_lsn
+ * @property {number} [estimated_recovery_seconds]
  * @property {string | null} parent the name that a branch's parent had; it may be deleted
  * @property {string | null} parent_id
  * @property {string | null} branched_at

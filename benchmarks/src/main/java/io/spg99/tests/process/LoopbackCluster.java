@@ -45,7 +45,7 @@ public final class LoopbackCluster implements AutoCloseable {
      * @param otherBuild a class path, or empty for this JVM's
      */
     public static LoopbackCluster start(Path root, String settings, Optional<String> otherBuild) throws IOException {
-        return start(new LoopbackCluster(root, false), node -> settings, otherBuild);
+        return start(new LoopbackCluster(root, false), NODES, node -> settings, otherBuild);
     }
 
     /**
@@ -54,16 +54,23 @@ public final class LoopbackCluster implements AutoCloseable {
      * @param roles of each node, separated by commas
      */
     public static LoopbackCluster startOnDirectory(Path root, List<String> roles) throws IOException {
+        return startOnDirectory(root, roles, "");
+    }
+
+    /** The same with lines of HOCON for every node. Nodes after the third must not be Safekeepers. */
+    public static LoopbackCluster startOnDirectory(Path root, List<String> roles, String settings) throws IOException {
         return start(
                 new LoopbackCluster(root, true),
-                node -> "spg99.node.roles = [%s]\n".formatted(roles.get(node - 1)),
+                roles.size(),
+                node -> "spg99.node.roles = [%s]\n".formatted(roles.get(node - 1)) + settings,
                 Optional.empty());
     }
 
     private static LoopbackCluster start(
-            LoopbackCluster cluster, IntFunction<String> settings, Optional<String> otherBuild) throws IOException {
+            LoopbackCluster cluster, int count, IntFunction<String> settings, Optional<String> otherBuild)
+            throws IOException {
         try {
-            for (int node = 1; node <= NODES; node++) {
+            for (int node = 1; node <= count; node++) {
                 cluster.add(node, settings.apply(node), otherBuild);
             }
             await("the nodes", () -> cluster.nodes.stream().allMatch(ClusterNodeProcess::isReady));
@@ -104,7 +111,8 @@ public final class LoopbackCluster implements AutoCloseable {
                   safekeeper.id = sk%d
                 }
                 pekko.cluster.failure-detector.acceptable-heartbeat-pause = 30s
-                """.formatted(node, data(node), address(node), address(1), address(2), address(3), node);
+                """.formatted(
+                        node, data(node), address(node), address(1), address(2), address(3), Math.min(node, NODES));
     }
 
     private boolean hasApi() {
@@ -155,7 +163,7 @@ public final class LoopbackCluster implements AutoCloseable {
     /** The processes of all PostgreSQL servers, including the spare ones. */
     public List<Long> serverPids() {
         List<Long> pids = new ArrayList<>();
-        for (int node = 1; node <= NODES; node++) {
+        for (int node = 1; node <= nodes.size(); node++) {
             pids.addAll(PostgresProcesses.workingBelow(data(node)));
         }
         return pids;

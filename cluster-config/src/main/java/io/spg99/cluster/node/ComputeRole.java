@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.cluster.system.SystemDatabase;
 import io.spg99.cluster.system.SystemTimeline;
@@ -102,6 +103,11 @@ final class ComputeRole {
         this.systemTimeline = node.systemTimeline();
         this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
         lags.bindTo(node.resources().meters());
+        double recoveryBound =
+                node.config().getDuration("spg99.compute.recovery-bound").toMillis() / 1000.0;
+        Gauge.builder("spg99.recovery.bound.seconds", () -> recoveryBound)
+                .description("estimated time of a recovery beyond which writers are slowed")
+                .register(node.resources().meters());
         this.moves = new DatabaseMoves(node, storage.compute().orElseThrow());
         SourcePolicies.of(node.system()).forEach(storage.compute().orElseThrow()::allowSources);
         storage.compute().orElseThrow().reachSiblingsThrough(Siblings.client(node.system()));

@@ -142,8 +142,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 spec, node, owner, context.getSelf(), timers, steps, () -> state, context::getLog);
         this.server = new GenerationServer(shared);
         this.admission = new Admission(shared);
-        this.monitor = new ServerMonitor(
-                shared, server, context.getSystem().settings().config().getBytes("spg99.compute.slow-writes-at-lag"));
+        this.monitor =
+                new ServerMonitor(shared, server, context.getSystem().settings().config());
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
         this.slots = new SlotSync(shared, server);
@@ -185,7 +185,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Recover recover -> onRecover(recover.recovery());
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
-            case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published.end());
+            case GenerationCommand.SnapshotPublished published ->
+                monitor.onSnapshot(published.end(), published.progress());
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
             case GenerationCommand.Attend attend -> monitor.sampleOften();
@@ -350,7 +351,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onProvisioned(StepResult.Provisioned provisioned) {
         provisioned.directory().held().ifPresent(server::watch);
-        monitor.onSnapshot(provisioned.directory().files().end());
+        monitor.onSnapshot(provisioned.directory().files().end(), Optional.empty());
         if (state != ENDING) {
             startup.onProvisioned(provisioned);
         }
@@ -482,6 +483,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onPrepareHandOver() {
         maintenance.interrupt();
+        monitor.onHandOverExpected();
         shutdown.prepareHandOver();
     }
 

@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.statement.RunningStatement;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -30,8 +31,16 @@ public sealed interface GenerationCommand extends ComputeMessage {
         INSTANCE
     }
 
-    /** The newest snapshot ends there. A repetition means that the next one is being made. */
-    record SnapshotPublished(Lsn end) implements GenerationCommand {}
+    /**
+     * The newest snapshot ends there.
+     *
+     * @param progress present if the Pageserver makes progress. An earlier release takes any repetition for that
+     */
+    record SnapshotPublished(Lsn end, Optional<ReplayCost> progress) implements GenerationCommand {
+        public SnapshotPublished(Lsn end) {
+            this(end, Optional.empty());
+        }
+    }
 
     /** The database's limits have changed. No answer. */
     record SetLimits(WriteLimits limits) implements GenerationCommand {}

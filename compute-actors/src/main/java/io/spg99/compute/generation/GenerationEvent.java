@@ -102,11 +102,23 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param memory  bytes that its processes have of their own, now; {@code shared_buffers} is not among them
      * @param misses  blocks that reads have waited for since it started
      * @param evicted blocks that its cache has given back since it started
-     * @param wantsSnapshot whether only a new snapshot brings its cache back to its limit; an earlier release does not
-     *     send it
+     * @param wantsSnapshot whether its cache or the time of a recovery needs a new snapshot; an earlier release does
+     *     not send it
+     * @param recovery the estimated time of a recovery; an earlier release does not send it
      */
-    record Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot)
+    record Load(
+            int generation,
+            Duration cpu,
+            long memory,
+            long misses,
+            long evicted,
+            boolean wantsSnapshot,
+            Optional<Duration> recovery)
             implements GenerationEvent {
+        public Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot) {
+            this(generation, cpu, memory, misses, evicted, wantsSnapshot, Optional.empty());
+        }
+
         public Load(int generation, Duration cpu, long memory, long misses, long evicted) {
             this(generation, cpu, memory, misses, evicted, false);
         }

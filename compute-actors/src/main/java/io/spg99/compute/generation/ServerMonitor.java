@@ -1,8 +1,10 @@
 package io.spg99.compute.generation;
 
+import com.typesafe.config.Config;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.SlowedWrites;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -13,12 +15,16 @@ import java.util.Optional;
 
 /**
  * Reports a server's load, statistics and log to the generation's owner, and probes the server on request. Each sample
- * also sets the pace of the server's writes, and asks for a snapshot if changed blocks keep the cache above its limit.
+ * also sets the pace of the server's writes, and asks for a snapshot if a recovery would take long, or if changed
+ * blocks keep the cache above its limit.
  */
 final class ServerMonitor {
 
     /** Log lines that arrive within this time after the first one are forwarded together. */
     private static final Duration LOG_DELAY = Duration.ofSeconds(1);
+
+    /** Covers the time from the preparation of a handoff to the end of the Gateways' freeze, and one more sample. */
+    private static final Duration HANDOVER_TIME = Duration.ofMillis(1500);
 
     private final GenerationContext context;
     private final GenerationSpec spec;
@@ -32,11 +38,10 @@ final class ServerMonitor {
     /** The previous sample. */
     private Optional<ServerUsage> usage = Optional.empty();
 
-    /** The end of the newest known snapshot; zero before the first. */
-    private Lsn snapshot = Lsn.ZERO;
+    private SnapshotProgress progress = SnapshotProgress.NONE;
 
-    /** When the Pageserver last said that it is making the next snapshot. */
-    private Instant underWayAt = Instant.EPOCH;
+    /** Until then, small transactions do not wait for snapshots. */
+    private Instant sparesSmallUntil = Instant.EPOCH;
 
     /** Whether a checkpoint was begun for the cache since the newest snapshot. */
     private boolean checkpointed;
@@ -44,9 +49,10 @@ final class ServerMonitor {
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
 
-    /** @param lagBound see {@link WritePace} */
-    ServerMonitor(GenerationContext context, GenerationServer server, long lagBound) {
-        this.pacing = Pacing.of(lagBound);
+    ServerMonitor(GenerationContext context, GenerationServer server, Config config) {
+        this.pacing = Pacing.of(WritePace.of(
+                config.getDuration("spg99.compute.recovery-bound"),
+                config.getBytes("spg99.compute.slow-writes-at-lag")));
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
@@ -66,13 +72,21 @@ final class ServerMonitor {
     }
 
     /** The next sample switches the read-through cache and the status file to the new snapshot. */
-    void onSnapshot(Lsn end) {
-        if (end.isAfter(snapshot)) {
-            snapshot = end;
+    void onSnapshot(Lsn end, Optional<ReplayCost> cost) {
+        if (end.isAfter(progress.snapshot())) {
             checkpointed = false;
             sampleOften();
-        } else if (end.equals(snapshot)) {
-            underWayAt = context.now();
+        } else if (cost.isPresent()) {
+            sampleOften();
+        }
+        progress = progress.after(context.now(), end, cost);
+    }
+
+    /** A handoff needs a moment without running transactions, and a session that waits after its commit is one. */
+    void onHandOverExpected() {
+        if (pacing.slows()) {
+            sparesSmallUntil = context.now().plus(HANDOVER_TIME);
+            sample();
         }
     }
 
@@ -85,18 +99,22 @@ final class ServerMonitor {
 
     void sample() {
         if (context.canStart(Step.SAMPLE)) {
-            Lsn newest = snapshot;
+            SnapshotProgress heard = progress;
+            Lsn newest = heard.snapshot();
             WriterAddress address = server.address();
             Optional<ServerUsage> previous = usage;
-            Pacing before = pacing.withProgressAt(underWayAt);
+            Pacing before = pacing;
             Instant now = context.now();
+            // Every wake and every request of the API would wait for a slowed system database.
+            boolean maySlow = heard.isAdvancing(now) && !spec.databaseId().equals(GenerationSpec.SYSTEM_DATABASE_ID);
+            boolean sparesSmall = now.isBefore(sparesSmallUntil);
             server.process()
                     .ifPresent(process -> context.steps().start(Step.SAMPLE, () -> {
                         Pacing paced = before.apply(
                                 node.files().run().pgdata(spec),
-                                now,
-                                newest,
-                                () -> node.files().canMakeSnapshots(spec));
+                                heard,
+                                () -> maySlow && node.files().canMakeSnapshots(spec),
+                                sparesSmall);
                         ReadThroughFigures cache = node.files().writeStatus(spec, newest);
                         node.files().advanceSnapshot(spec, address, newest);
                         return new StepResult.Sampled(
@@ -115,17 +133,19 @@ final class ServerMonitor {
         pacing = sampled.pacing();
         slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
-        // Beyond the bound a snapshot is due anyway, and the Pageserver's answers would count as progress.
-        boolean needsSnapshot = !pacing.pace().isBeyondBound() && node.files().needsSnapshotAfter(spec, snapshot);
-        if (needsSnapshot) {
-            checkpointOnce();
+        WritePace pace = pacing.pace();
+        // Beyond that bound a snapshot is due anyway, and the answers of an earlier release would count as progress.
+        boolean cacheIsFull = !pace.isBeyondLagBound() && node.files().needsSnapshotAfter(spec, progress.snapshot());
+        // Scattered updates change many blocks with too little WAL for PostgreSQL to make a checkpoint by itself.
+        if (pace.needsCheckpoint() || (cacheIsFull && !checkpointed)) {
+            checkpointed |= startCheckpoint() && cacheIsFull;
         }
-        boolean wantsSnapshot =
-                needsSnapshot && checkpointed && !context.steps().isRunning(Step.CHECKPOINT);
+        boolean wantsSnapshot = pace.needsSnapshot()
+                || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
         usage.ifPresent(now -> {
             // A slowed server may use almost no CPU, and its rate must be renewed.
             sampleEvery(
-                    pacing.rate() > 0 || context.steps().isRunning(Step.CHECKPOINT)
+                    pacing.slows() || context.steps().isRunning(Step.CHECKPOINT)
                             ? pollInterval.reset()
                             : pollInterval.afterSample(now.cpu()));
             ReadThroughFigures cache = sampled.cache();
@@ -136,17 +156,19 @@ final class ServerMonitor {
                             now.memory(),
                             cache.misses(),
                             sampled.evictedNearShare(),
-                            wantsSnapshot));
+                            wantsSnapshot,
+                            Optional.of(pace.lag().recovery())));
         });
     }
 
-    /** Scattered updates change many blocks with too little WAL for PostgreSQL to make a checkpoint by itself. */
-    private void checkpointOnce() {
-        if (!checkpointed && context.canStart(Step.CHECKPOINT)) {
-            checkpointed = true;
-            WriterAddress address = server.address();
-            context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
+    /** Returns false if the previous one has not ended. */
+    private boolean startCheckpoint() {
+        if (!context.canStart(Step.CHECKPOINT)) {
+            return false;
         }
+        WriterAddress address = server.address();
+        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
+        return true;
     }
 
     /** The next sample tries again. */

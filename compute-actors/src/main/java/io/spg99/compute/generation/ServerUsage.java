@@ -1,15 +1,14 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.postgres.ProcessTree;
 import io.spg99.storage.thread.IoSupplier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
@@ -70,8 +69,8 @@ record ServerUsage(Duration cpu, long memory) {
         Path proc = Path.of("/proc", Long.toString(pid));
         try {
             long ticks = ticks(proc, CSTIME);
-            List<Path> children = children(proc, pid).stream()
-                    .map(child -> Path.of("/proc", child))
+            List<Path> children = ProcessTree.children(pid).stream()
+                    .map(child -> Path.of("/proc", child.toString()))
                     .toList();
             for (Path child : children) {
                 ticks += orGone(() -> ticks(child, UTIME + 1));
@@ -87,21 +86,6 @@ record ServerUsage(Duration cpu, long memory) {
             return Optional.of(new ServerUsage(cpu, pages * PAGE));
         } catch (IOException e) {
             return Optional.empty();
-        }
-    }
-
-    private static List<String> children(Path proc, long pid) throws IOException {
-        Path list = proc.resolve("task").resolve(Long.toString(pid)).resolve("children");
-        try {
-            return Arrays.stream(Files.readString(list).split(" ", -1))
-                    .filter(child -> !child.isBlank())
-                    .toList();
-        } catch (NoSuchFileException e) {
-            // Not every kernel is built with it. This goes through all processes.
-            return ProcessHandle.of(pid).stream()
-                    .flatMap(ProcessHandle::children)
-                    .map(child -> Long.toString(child.pid()))
-                    .toList();
         }
     }
 

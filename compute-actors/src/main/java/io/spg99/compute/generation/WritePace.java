@@ -1,105 +1,125 @@
 package io.spg99.compute.generation;
 
-import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.pageserver.ReplayCost;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import java.util.stream.Stream;
 
 /**
- * Decides how fast a writer's large transactions may write, so that the WAL that is in no snapshot does not grow with
- * the size of a load. The lag counts up to the writer's last checkpoint, because no snapshot can contain later WAL.
+ * Decides how fast a writer may write, and when it needs a checkpoint or a snapshot, so that a recovery stays short. A
+ * bound of zero is switched off. Rates are in bytes of WAL per second, and zero means that nothing is slowed.
  *
- * <p>Each new snapshot gives the Pageserver's speed, and a time by which the next is expected. After that time nothing is
- * slowed, unless the Pageserver says that it is still working.
+ * <p>The lag falls only when a snapshot is published. If a writer is as fast as the Pageserver, the lag therefore
+ * doubles during each snapshot, and the estimate swings between about 0.75 and 1.5 times the bound.
  *
- * @param bound       the lag in bytes beyond which writes are slowed; zero means never
- * @param snapshot    the end of the newest snapshot; zero before the first sample
- * @param checkpoints those after the snapshot, oldest first
- * @param speed       the bytes of WAL that the Pageserver put into the newest snapshot in a second
- * @param expectedBy  when the Pageserver no longer counts as making progress
+ * @param timeBound the estimated time of a recovery beyond which all transactions are slowed
+ * @param lagBound  the bytes up to the last checkpoint beyond which large transactions are slowed
+ * @param heldSamples for how many more samples a writer that has outrun the Pageserver keeps a rate
+ * @param samplesWithoutCheckpoint how many samples in a row have found much WAL after the same checkpoint
  */
-record WritePace(long bound, Lsn snapshot, List<Checkpoint> checkpoints, double speed, Instant expectedBy) {
+record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSamples, int samplesWithoutCheckpoint) {
 
-    /** The longest time for which one snapshot counts as progress. */
-    static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
-
-    /** Covers the Pageserver's delay before a snapshot, and the start of a redo worker. */
-    private static final Duration SHORTEST_WAIT = Duration.ofSeconds(10);
-
-    /** Each second, a writer may write at least this part of the bound, however slow the Pageserver seems. */
-    private static final int LEAST_RATE_PARTS = 128;
-
-    /** Until its speed is measured, the Pageserver is taken to replay this part of the bound in a second. */
-    private static final int ASSUMED_SPEED_PARTS = 16;
-
-    /** The lag falls fast enough at this share of the Pageserver's speed. */
-    private static final double LEAST_SHARE = 0.25;
-
-    /** Bounds the memory during an outage. Without the older ones, the Pageserver only seems faster. */
-    private static final int MOST_CHECKPOINTS = 600;
-
-    record Checkpoint(Lsn position, Instant seenAt) {}
-
-    static WritePace of(long bound) {
-        return new WritePace(bound, Lsn.ZERO, List.of(), 0, Instant.EPOCH);
-    }
-
-    /** Returns the state after a sample of the writer's last checkpoint and of the newest snapshot's end. */
-    WritePace after(Instant now, Lsn checkpoint, Lsn newest) {
-        boolean known =
-                !checkpoints.isEmpty() && checkpoints.getLast().position().equals(checkpoint);
-        List<Checkpoint> later = Stream.concat(
-                        checkpoints.stream().skip(checkpoints.size() > MOST_CHECKPOINTS ? 1 : 0),
-                        known ? Stream.empty() : Stream.of(new Checkpoint(checkpoint, now)))
-                .filter(seen -> !seen.position().isBefore(newest))
-                .toList();
-        if (!newest.isAfter(snapshot)) {
-            return new WritePace(bound, snapshot, later, speed, expectedBy);
-        }
-        // A Pageserver that has caught up slows nothing, unless it has caught up only because the writer was slowed.
-        if (snapshot.equals(Lsn.ZERO) || (later.isEmpty() && rate(now) == 0)) {
-            return new WritePace(bound, newest, later, 0, Instant.EPOCH);
-        }
-        // A snapshot ends at the newest checkpoint, so the work on it began just before the next checkpoint.
-        Instant began = (later.isEmpty() ? checkpoints.getLast() : later.getFirst()).seenAt();
-        double seconds = Math.max(1, Duration.between(began, now).toMillis() / 1e3);
-        double measured = newest.minus(snapshot) / seconds;
-        double needed = (later.isEmpty() ? bound : later.getLast().position().minus(newest)) / measured;
-        long wait = Math.min(LONGEST_WAIT.toSeconds(), SHORTEST_WAIT.toSeconds() + (long) (2 * needed));
-        return new WritePace(bound, newest, later, measured, now.plusSeconds(wait));
-    }
-
-    /** Returns the state after the Pageserver has said at that time that it is making a snapshot. */
-    WritePace withProgressAt(Instant time) {
-        Instant until = time.plus(SHORTEST_WAIT);
-        double known = speed > 0 ? speed : (double) bound / ASSUMED_SPEED_PARTS;
-        return until.isAfter(expectedBy) ? new WritePace(bound, snapshot, checkpoints, known, until) : this;
-    }
-
-    /** Returns a state that slows nothing until the next sign of progress. */
-    WritePace withoutProgress() {
-        return new WritePace(bound, snapshot, checkpoints, speed, Instant.EPOCH);
-    }
+    /** WAL that takes this part of the time bound is worth a checkpoint and a snapshot. */
+    private static final double WORTH_A_SNAPSHOT = 1.0 / 3;
 
     /**
-     * Returns the allowed bytes of WAL per second, or zero if nothing is slowed. The rate has no limit at the bound,
-     * and falls to the Pageserver's speed at one and a half times the bound.
+     * This much WAL gets a checkpoint after a few samples even if it seems cheap. Only a snapshot shows that it is of a
+     * dearer kind, and a large profile would write minutes of such WAL before its own checkpoint.
      */
-    long rate(Instant now) {
-        long lag = lag();
-        if (!isBeyondBound() || !now.isBefore(expectedBy)) {
+    private static final long MUCH_WAL = 8 << 20;
+
+    private static final int MOST_SAMPLES_WITHOUT_CHECKPOINT = 5;
+
+    /** At this multiple of the time bound, a writer has the Pageserver's speed. */
+    private static final double EVEN = 1.25;
+
+    /** The rate approaches zero at this multiple. The rest up to twice the bound is left for errors of the estimate. */
+    private static final double CEILING = 1.75;
+
+    /** A writer that still wants more than its rate needs a snapshot again within this many samples. */
+    private static final int SAMPLES_BEFORE_RELEASE = 6;
+
+    /** Writers keep this share of the Pageserver's speed, so that no commit waits for a whole snapshot. */
+    private static final double LEAST_SHARE = 0.05;
+
+    /** A long backlog falls fast enough at this share. */
+    private static final double BACKLOG_SHARE = 0.25;
+
+    /** A backlog of this many time bounds, as after an outage, gets that share. */
+    private static final double LONG_BACKLOG = 10;
+
+    /** Each second, the lag bound allows at least this part of itself, however slow the Pageserver seems. */
+    private static final int LEAST_RATE_PARTS = 128;
+
+    /** The Pageserver pauses for about this long before each snapshot. */
+    private static final double BETWEEN_SNAPSHOTS_SECONDS = 2;
+
+    static WritePace of(Duration timeBound, long lagBound) {
+        return new WritePace(timeBound, lagBound, ReplayLag.NONE, 0, 0);
+    }
+
+    /** Returns the state after a sample. */
+    WritePace after(ReplayLag sampled) {
+        // A release after each snapshot would make the writer alternate between full speed and almost none.
+        boolean outruns =
+                heldSamples > 0 ? isWorthASnapshot(sampled.secondsForWal()) : multipleOfBound(sampled) >= EVEN;
+        int held = outruns ? SAMPLES_BEFORE_RELEASE : Math.max(0, heldSamples - 1);
+        boolean grows = sampled.afterCheckpoint() >= Math.max(MUCH_WAL, lag.afterCheckpoint());
+        return new WritePace(timeBound, lagBound, sampled, held, grows ? samplesWithoutCheckpoint + 1 : 0);
+    }
+
+    /** Returns the rate for all transactions together. It has no limit at the time bound, and then falls. */
+    long rateForAll() {
+        boolean holding = heldSamples > 0;
+        double multiple = multipleOfBound(lag);
+        if (!holding && multiple <= 1) {
             return 0;
         }
-        double share = Math.max(LEAST_SHARE, (2.0 * bound - lag) / (lag - bound));
-        return Math.max(Math.ceilDiv(bound, LEAST_RATE_PARTS), (long) (speed * share));
+        double share = (CEILING - multiple) / (CEILING - EVEN) * (holding ? 1 : (EVEN - 1) / (multiple - 1));
+        double least = Math.clamp(BACKLOG_SHARE * multiple / LONG_BACKLOG, LEAST_SHARE, BACKLOG_SHARE);
+        return (long) Math.ceil(Math.max(least, share) / lag.cost().secondsPerByte());
     }
 
-    boolean isBeyondBound() {
-        return bound > 0 && lag() > bound;
+    /** Returns the rate for large transactions, which get only what the small ones leave of it. */
+    long rateForLarge() {
+        long forAll = rateForAll();
+        if (!isBeyondLagBound()) {
+            return forAll;
+        }
+        ReplayCost cost = lag.cost();
+        long bytes = lag.beforeCheckpoint();
+        double speed = lagBound / (BETWEEN_SNAPSHOTS_SECONDS + cost.fixedSeconds() + cost.secondsForWal(lagBound));
+        double share = Math.max(BACKLOG_SHARE, (2.0 * lagBound - bytes) / (bytes - lagBound));
+        long forLag = Math.max(Math.ceilDiv(lagBound, LEAST_RATE_PARTS), (long) (speed * share));
+        return forAll == 0 ? forLag : Math.min(forAll, forLag);
     }
 
-    private long lag() {
-        return checkpoints.isEmpty() ? 0 : checkpoints.getLast().position().minus(snapshot);
+    boolean isBeyondLagBound() {
+        return lagBound > 0 && lag.beforeCheckpoint() > lagBound;
+    }
+
+    /** No snapshot can contain the WAL after the last checkpoint, so slowing the writer would not shorten its replay. */
+    boolean needsCheckpoint() {
+        return isWorthASnapshot(lag.cost().secondsForWal(lag.afterCheckpoint()))
+                || (timeBound.isPositive() && samplesWithoutCheckpoint >= MOST_SAMPLES_WITHOUT_CHECKPOINT);
+    }
+
+    /** Dear WAL needs a snapshot before its size makes one due. */
+    boolean needsSnapshot() {
+        return lag.beforeCheckpoint() > 0 && isWorthASnapshot(lag.secondsForWal());
+    }
+
+    private boolean isWorthASnapshot(double seconds) {
+        return timeBound.isPositive() && seconds > WORTH_A_SNAPSHOT * boundSeconds();
+    }
+
+    /** Slower writes do not lower the fixed cost, so that alone never reaches the bound. */
+    private double multipleOfBound(ReplayLag of) {
+        double bound = boundSeconds();
+        return timeBound.isPositive()
+                ? (Math.min(of.cost().fixedSeconds(), bound / 2) + of.secondsForWal()) / bound
+                : 0;
+    }
+
+    private double boundSeconds() {
+        return timeBound.toNanos() / 1e9;
     }
 }

@@ -47,7 +47,7 @@ public final class LimitCounters {
                     .register(meters);
             FunctionCounter.builder(
                             "spg99.snapshot.lag.wait.seconds", shared, unused -> shared.get(2) / NANOS_PER_SECOND)
-                    .description("time that large transactions have waited because snapshots lagged behind")
+                    .description("time that transactions have waited because snapshots lagged behind")
                     .register(meters);
         }
     }

@@ -56,7 +56,7 @@ public final class SlowedWrites {
         reportedAt = now;
         String message = String.format(
                 Locale.ROOT,
-                "large transactions waited %.1f s for snapshots between %s and %s",
+                "transactions waited %.1f s for snapshots between %s and %s",
                 waited.minus(beforePeriod).toMillis() / 1e3,
                 first.truncatedTo(ChronoUnit.SECONDS),
                 last.truncatedTo(ChronoUnit.SECONDS));

@@ -11,6 +11,7 @@ import io.spg99.compute.replica.ReplicaEvent;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -92,7 +93,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.TakeOver(RECOVERY),
                 GenerationCommand.ShareHot.INSTANCE,
                 GenerationCommand.PrepareHandOver.INSTANCE,
-                new GenerationCommand.SnapshotPublished(END),
+                new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
                 GenerationCommand.Look.INSTANCE,
                 GenerationCommand.Attend.INSTANCE,
@@ -158,7 +159,8 @@ public class GenerationMessagesTest {
                                         new SlotReport.Usage(0.5, "keeps WAL"))),
                                 Map.of("old", "keeps too much"))),
                 new GenerationEvent.Maintained(4),
-                new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4, true),
+                new GenerationEvent.Load(
+                        4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
                 new GenerationEvent.Logins(
@@ -218,6 +220,26 @@ public class GenerationMessagesTest {
         GenerationEvent.Running read = readAs(previous, GenerationEvent.Running.class);
         assertEquals(List.of(), read.statements().getFirst().blockedBy());
         assertEquals(previous, readAs(read, PreviousRunning.class));
+    }
+
+    record PreviousPublished(Lsn end) implements ComputeMessage {}
+
+    record PreviousLoad(int generation, Duration cpu, long memory, long misses, long evicted)
+            implements ComputeMessage {}
+
+    @Test
+    void givenTheCostOfAReplay_thenThePreviousReleaseIgnoresIt_andSendsNone() {
+        assertEquals(
+                new PreviousPublished(END),
+                readAs(
+                        new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
+                        PreviousPublished.class));
+        assertEquals(
+                new GenerationCommand.SnapshotPublished(END),
+                readAs(new PreviousPublished(END), GenerationCommand.SnapshotPublished.class));
+        assertEquals(
+                new GenerationEvent.Load(4, Duration.ZERO, 1, 2, 3),
+                readAs(new PreviousLoad(4, Duration.ZERO, 1, 2, 3), GenerationEvent.Load.class));
     }
 
     record PreviousEnded(int generation, boolean orderly, String reason) implements ComputeMessage {}

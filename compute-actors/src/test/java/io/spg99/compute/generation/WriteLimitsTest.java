@@ -15,6 +15,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Slow;
@@ -28,13 +29,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.junit.jupiter.api.AfterAll;
@@ -293,12 +295,10 @@ class WriteLimitsTest {
                 run(agent, "CHECKPOINT");
                 lagged.await(GenerationEvent.Load.class);
             }
-            assertArrayEquals(new byte[3 * Long.BYTES], Files.readAllBytes(pace));
+            assertArrayEquals(new byte[4 * Long.BYTES], Arrays.copyOf(Files.readAllBytes(pace), 4 * Long.BYTES));
 
-            // A snapshot that gains so little makes the rate the lowest one.
-            AtomicLong gained = new AtomicLong();
-            Runnable progress = () -> lagged.actor.tell(
-                    new GenerationCommand.SnapshotPublished(lagging.base.end().plus(gained.addAndGet(8))));
+            // This is how an earlier release reports progress.
+            Runnable progress = () -> lagged.actor.tell(new GenerationCommand.SnapshotPublished(lagging.base.end()));
             await(() -> {
                 progress.run();
                 return word(pace, 0) > 0;
@@ -318,12 +318,12 @@ class WriteLimitsTest {
             assertCancelled(load);
 
             // The load has used the rate up. Together, these transactions are as large as one that would wait.
-            long waited = word(pace, 2);
+            long waited = word(pace, 3);
             for (int i = 0; i < 5; i++) {
                 run(bulk, "INSERT INTO t " + ROWS.formatted(500));
                 run(small, "INSERT INTO t " + ROWS.formatted(500));
             }
-            assertEquals(waited, word(pace, 2));
+            assertEquals(waited, word(pace, 3));
         }
         lagged.owner.fishForMessage(
                 HANG,
@@ -335,23 +335,89 @@ class WriteLimitsTest {
     }
 
     @Test
+    void givenARecoveryBeyondItsBound_thenSmallTransactionsWaitAfterTheirCommit_andNobodyElseDoes() throws Exception {
+        TestDatabase lagging = new TestDatabase(KIT);
+        TestDatabase.Run lagged = lagging.start(2);
+        WriterAddress address = lagged.configured().writer();
+        Path pace = lagging.run.resolve(lagging.id).resolve("2").resolve(PaceFile.NAME);
+        // A byte takes ten seconds, so the rate is the lowest one.
+        Runnable progress = () -> lagged.actor.tell(
+                new GenerationCommand.SnapshotPublished(lagging.base.end(), Optional.of(new ReplayCost(0, 10))));
+        try (Connection small = lagging.connect(address);
+                Connection reader = lagging.connect(address);
+                Connection agent = AgentSession.open(address.socket().orElseThrow())) {
+            run(small, "CREATE TABLE t AS SELECT '' AS body");
+            run(small, "CREATE TABLE dead WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 200000)");
+            run(small, "DELETE FROM dead");
+            String pid = ask(small, "SELECT pg_backend_pid()");
+            await(() -> {
+                progress.run();
+                return word(pace, 1) > 0;
+            });
+            FutureTask<Boolean> update = new FutureTask<>(() -> {
+                run(small, "UPDATE t SET body = repeat('x', 1000)");
+                return true;
+            });
+            Thread.ofPlatform().daemon().start(update);
+            Callable<Boolean> isWaiting = () -> {
+                progress.run();
+                return ask(reader, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SnapshotLag'")
+                        .equals("1");
+            };
+            await(isWaiting);
+
+            assertEquals("1000", ask(reader, "SELECT length(body) FROM t"));
+            assertEquals("0", ask(reader, "SELECT count(*) FROM pg_locks WHERE pid = " + pid));
+            // Each of these writes as much WAL as a large transaction. A wait would last until the update's has ended.
+            assertEquals("0", ask(reader, "SELECT count(*) FROM dead"));
+            progress.run();
+            run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 500000))");
+            await(isWaiting);
+            run(reader, "SELECT pg_cancel_backend(" + pid + ")");
+            assertTrue(update.get(HANG_SECONDS, TimeUnit.SECONDS), "a cancel only ends the wait");
+
+            FutureTask<String> next = new FutureTask<>(() -> ask(small, "UPDATE t SET body = 'next' RETURNING body"));
+            Thread.ofPlatform().daemon().start(next);
+            await(isWaiting);
+            lagged.actor.tell(GenerationCommand.PrepareHandOver.INSTANCE);
+            assertEquals(new GenerationEvent.HandOverPrepared(2, Optional.empty()), TestDatabase.next(lagged.owner));
+            await(() -> {
+                progress.run();
+                return next.isDone();
+            });
+            assertEquals("next", next.get(HANG_SECONDS, TimeUnit.SECONDS), "a handoff ends the wait");
+        }
+        lagged.owner.fishForMessage(
+                HANG,
+                event -> event instanceof GenerationEvent.Load load
+                                && load.wantsSnapshot()
+                                && load.recovery().orElseThrow().toDays() > 1
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
+        progress.run();
+        assertTrue(lagged.stop().orderly());
+    }
+
+    @Test
     void givenAnOutageOfStorage_thenASlowdownEndsAtTheNextSample() throws IOException {
         Path pgdata = database.platform.directory("paced");
         Files.createDirectories(pgdata.resolve("global"));
         Files.copy(
                 database.run.resolve(database.id).resolve("2/global/pg_control"), pgdata.resolve("global/pg_control"));
         PaceFile.create(pgdata, database.platform.user());
-        Instant now = Instant.now();
-        Lsn snapshot = Lsn.ZERO.plus(1);
-        Pacing pacing = new Pacing(new WritePace(1024, snapshot, List.of(), MB, now.plusSeconds(60)), 0, Duration.ZERO);
+        SnapshotProgress progress = SnapshotProgress.NONE.after(
+                Instant.now(), Lsn.ZERO.plus(1), Optional.of(new ReplayCost(0, 1.0 / 1024)));
+        Path pace = pgdata.resolve(PaceFile.NAME);
+        Pacing pacing = Pacing.of(WritePace.of(Duration.ofSeconds(1), 0));
 
-        pacing = pacing.apply(pgdata, now, snapshot, () -> true);
-        assertEquals(MB / 4, word(pgdata.resolve(PaceFile.NAME), 0));
+        pacing = pacing.apply(pgdata, progress, () -> true, false);
+        assertEquals(List.of(256L, 256L), List.of(word(pace, 0), word(pace, 1)));
 
-        pacing = pacing.apply(pgdata, now, snapshot, () -> false);
-        assertEquals(0, word(pgdata.resolve(PaceFile.NAME), 0));
-        assertEquals(
-                0, pacing.apply(pgdata, now, snapshot, () -> true).rate(), "only the Pageserver can report progress");
+        pacing = pacing.apply(pgdata, progress, () -> true, true);
+        assertEquals(List.of(256L, 0L), List.of(word(pace, 0), word(pace, 1)), "a handoff spares small transactions");
+
+        assertFalse(pacing.apply(pgdata, progress, () -> false, false).slows());
+        assertEquals(0, word(pace, 0));
     }
 
     private static long word(Path file, int index) throws IOException {

@@ -1,128 +1,202 @@
 package io.spg99.compute.generation;
 
+import static io.spg99.compute.generation.PaceSimulation.BOUND;
+import static io.spg99.compute.generation.PaceSimulation.MIB;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.generation.PaceSimulation.Seen;
+import io.spg99.compute.generation.PaceSimulation.Work;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Seed;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Times are in seconds, and positions and rates in MiB. */
+/** The rules that slow a writer: at single points, and in simulations with many speeds and kinds of WAL. */
 class WritePaceTest {
 
-    private static final long MIB = 1 << 20;
-    private static final long BOUND = 512;
+    private static final int ROUNDS = 100;
+    private static final long LAG_BOUND = 512 * MIB;
 
-    private WritePace pace = WritePace.of(BOUND * MIB);
+    /** The seconds that each kind of work is observed. */
+    private static final int PERIOD = 600;
+
+    private final long seed = Seed.get();
+    private final Random random = new Random(seed);
 
     @Test
-    void givenAStoppedPageserver_thenNothingIsSlowedUpToTheWalLimit() {
-        for (int second = 0; second <= 1024; second++) {
-            assertEquals(0, sample(second, 16L * second, 0));
+    void givenAGrowingEstimate_thenTheRateFallsSmoothlyFromTheBound() {
+        assertEquals(0, atSeconds(30).rateForAll());
+        assertEquals(3.25 * MIB, (double) atSeconds(33).rateForAll(), 2);
+        assertEquals(0.5 * MIB, (double) atSeconds(45).rateForAll(), 2);
+        assertEquals(0.05 * MIB, (double) atSeconds(55).rateForAll(), 2);
+        assertEquals(
+                0.25 * MIB, (double) atSeconds(400).rateForAll(), 2, "a backlog after an outage takes long anyway");
+    }
+
+    @Test
+    void givenDearWalAfterTheLastCheckpoint_thenACheckpointAndASnapshotComeBeforeAnySlowdown() {
+        WritePace before = pace(new ReplayLag(new ReplayCost(0, 1.0 / MIB), 0, 11 * MIB));
+        assertTrue(before.needsCheckpoint());
+        assertFalse(before.needsSnapshot());
+        assertEquals(0, before.rateForLarge());
+
+        assertFalse(atSeconds(11).needsCheckpoint());
+        assertTrue(atSeconds(11).needsSnapshot());
+        assertFalse(atSeconds(9).needsSnapshot());
+    }
+
+    @Test
+    void givenALargeProfile_whenScatteredUpdatesFollowALoad_thenTheEstimateNoticesThemBeforeItsOwnCheckpoint() {
+        PaceSimulation simulation = new PaceSimulation(random, 0.5, 128 * MIB, LAG_BOUND);
+        simulation.run(new Work(50 * MIB, 100 * MIB, true), PERIOD);
+
+        Seen seen = simulation.run(new Work(MIB, MIB, false), PERIOD);
+
+        assertTrue(seen.recovery() < 2 * BOUND, seen::toString);
+    }
+
+    @Test
+    void givenCheapWalBeyondTheLagBound_thenOnlyLargeTransactionsAreSlowed() {
+        // With its pause, the Pageserver takes 4 s for the bound.
+        ReplayCost cost = new ReplayCost(0, 1.0 / (256 * MIB));
+        assertEquals(0, pace(new ReplayLag(cost, LAG_BOUND, LAG_BOUND)).rateForLarge());
+        assertEquals(384 * MIB, pace(new ReplayLag(cost, LAG_BOUND * 5 / 4, 0)).rateForLarge());
+        assertEquals(128 * MIB, pace(new ReplayLag(cost, LAG_BOUND * 3 / 2, 0)).rateForLarge());
+        assertEquals(32 * MIB, pace(new ReplayLag(cost, LAG_BOUND * 4, 0)).rateForLarge());
+        assertEquals(0, pace(new ReplayLag(cost, LAG_BOUND * 4, 0)).rateForAll());
+    }
+
+    @Test
+    void givenBoundsOfZero_thenNothingIsSlowedOrAskedFor() {
+        WritePace pace = WritePace.of(Duration.ZERO, 0).after(new ReplayLag(ReplayCost.ASSUMED, 1L << 40, 1L << 40));
+
+        assertEquals(0, pace.rateForLarge());
+        assertFalse(pace.needsCheckpoint() || pace.needsSnapshot());
+    }
+
+    @Test
+    void givenAFixedCostBeyondTheBound_thenLittleWalIsNotSlowed() {
+        ReplayLag lag = new ReplayLag(new ReplayCost(5, 1.0 / MIB), 1000, 1000);
+
+        assertEquals(0, WritePace.of(Duration.ofSeconds(2), 0).after(lag).rateForAll());
+    }
+
+    @Test
+    void givenARepeatedSnapshot_thenItIsProgressOnlyFromAnEarlierRelease() {
+        Instant now = Instant.ofEpochSecond(1_800_000_000);
+        Instant later = now.plusSeconds(60);
+        Lsn end = new Lsn(MIB);
+        SnapshotProgress started = SnapshotProgress.NONE.after(now, end, Optional.empty());
+        assertFalse(started.isAdvancing(now));
+        assertTrue(started.after(later, end, Optional.empty()).isAdvancing(later));
+
+        SnapshotProgress current = started.after(now, end, Optional.of(ReplayCost.ASSUMED));
+        assertTrue(current.isAdvancing(now));
+        assertFalse(current.after(later, end, Optional.empty()).isAdvancing(later));
+    }
+
+    @Test
+    void givenAnyChangesOfWorkAndSpeed_thenARecoverySettlesBelowTwiceTheBoundAndThePageserverStaysBusy() {
+        for (int round = 0; round < ROUNDS; round++) {
+            PaceSimulation simulation = simulation(0);
+            for (int change = 0; change < 4; change++) {
+                Work work = work(0.1, 20);
+                settle(simulation, work);
+
+                Seen seen = simulation.run(work, PERIOD);
+
+                String what = describe(round, work, seen);
+                assertTrue(seen.estimate() < 2 * BOUND && seen.recovery() < 2 * BOUND, what);
+                assertTrue(seen.written() >= 0.6 * Math.min(work.wanted(), work.speed()), what);
+                assertTrue(work.wanted() > 0.4 * work.speed() || seen.slowedPart() == 0, what);
+                assertTrue(seen.largestRate() <= 4 * work.speed(), "no bursts: " + what);
+            }
         }
-        assertTrue(pace.checkpoints().size() < 1000);
     }
 
     @Test
-    void givenAPageserverThatHadCaughtUpAndThenStopped_thenNothingIsSlowed() {
-        sample(0, 100, 0);
-        sample(1, 100, 101);
+    void givenMeasuredScatteredWal_whenTheClientsSuddenlyWriteMuchMore_thenTheEstimateNeverReachesTwiceTheBound() {
+        for (int round = 0; round < ROUNDS; round++) {
+            PaceSimulation simulation = simulation(0);
+            double speed = between(0.1, 4) * MIB;
+            Work calm = new Work(speed * between(0.2, 0.4), speed, false);
+            settle(simulation, calm);
+            Work busy = new Work(speed * between(2, 15), speed, random.nextBoolean());
 
-        assertEquals(0, sample(2, 4 * BOUND, 101));
+            Seen seen = simulation.run(busy, PERIOD);
+
+            assertTrue(seen.estimate() < 2 * BOUND && seen.slowedPart() > 0.5, describe(round, busy, seen));
+        }
     }
 
     @Test
-    void givenProgress_thenTheRateFallsSmoothlyFromTheBoundToAQuarterOfThePageserversSpeed() {
-        makeSnapshotOf400In10Seconds();
+    void givenSlowedClients_whenThePageserverFreezes_thenTheyAreReleasedUntilItGoesOn() {
+        for (int round = 0; round < ROUNDS; round++) {
+            PaceSimulation simulation = simulation(LAG_BOUND);
+            Work work = work(2, 5);
+            settle(simulation, work);
 
-        assertEquals(0, sample(11, 400 + BOUND, 400));
-        assertEquals(280, sample(12, 400 + BOUND * 9 / 8, 400));
-        assertEquals(120, sample(13, 400 + BOUND * 5 / 4, 400));
-        assertEquals(40, sample(14, 400 + BOUND * 3 / 2, 400));
-        assertEquals(10, sample(15, 400 + BOUND * 20, 400));
+            simulation.setFrozen(true);
+            simulation.run(work, 6);
+            Seen frozen = simulation.run(work, 100);
+            assertTrue(frozen.slowedPart() == 0 && frozen.estimate() > 2 * BOUND, describe(round, work, frozen));
+
+            simulation.setFrozen(false);
+            settle(simulation, work);
+            Seen thawed = simulation.run(work, PERIOD);
+            assertTrue(thawed.estimate() < 2 * BOUND, describe(round, work, thawed));
+        }
     }
 
-    @Test
-    void givenASlowedWriter_whenTheNextSnapshotIsOverdue_thenNothingIsSlowedUntilItComes() {
-        makeSnapshotOf400In10Seconds();
-
-        // The 200 MiB that were left take 5 s.
-        assertEquals(10, sample(29, 2000, 400));
-        assertEquals(0, sample(30, 2000, 400));
-        assertEquals(0, sample(1000, 5000, 400));
-        assertEquals(40, sample(1010, 5000, 2001));
-    }
-
-    @Test
-    void givenASlowedWriter_whenASnapshotHasItsLastCheckpoint_thenTheLoadIsSlowedAgainAtTheBound() {
-        makeSnapshotOf400In10Seconds();
-        assertEquals(10, sample(11, 1599, 400));
-
-        assertEquals(0, sample(21, 1599, 1600));
-        assertEquals(120, sample(25, 1600 + BOUND * 3 / 2, 1600));
-    }
-
-    @Test
-    void givenAVerySlowPageserver_thenTheRateHasAFloorAndEndsInTime() {
-        sample(0, 2000, 0);
-
-        assertEquals(4, sample(100, 2000, 1));
-        assertEquals(0, sample(100 + WritePace.LONGEST_WAIT.toSeconds(), 2000, 1));
-    }
-
-    @Test
-    void givenALongFirstSnapshot_thenTheWriterIsSlowedOnlyWhileThePageserverReportsProgress() {
-        assertEquals(0, sample(0, 2000, 0));
-
-        pace = pace.withProgressAt(Instant.ofEpochSecond(1_800_000_300));
-        assertEquals(8, sample(309, 2000, 0));
-        assertEquals(0, sample(310, 2000, 0));
-    }
-
-    @Test
-    void givenABoundOfZero_thenNothingIsSlowed() {
-        pace = WritePace.of(0);
-        makeSnapshotOf400In10Seconds();
-
-        assertEquals(0, sample(11, 10_000, 400));
-    }
-
-    /** The Pageserver needs 2 s to begin, and then takes all WAL up to the newest checkpoint. */
     @ParameterizedTest
     @ValueSource(longs = {20, 50, 100})
-    void givenAnEndlessLoad_thenTheLagSettlesAndThePageserverStaysBusy(long speed) {
-        long written = 0;
-        long snapshot = 0;
-        long target = 0;
-        long readyAt = 0;
-        long largestLag = 0;
-        for (int second = 0; second < 3600; second++) {
-            long checkpoint = written - written % 16;
-            if (second >= readyAt) {
-                snapshot = target;
-                target = checkpoint + 1;
-                readyAt = second + 2 + (target - snapshot) / speed;
-            }
-            long rate = sample(second, checkpoint, snapshot);
-            written += rate == 0 ? 200 : Math.min(200, rate);
-            largestLag = second < 600 ? 0 : Math.max(largestLag, written - snapshot);
-        }
+    void givenAnEndlessLoad_thenTheLagBoundHoldsItsWal(long speed) {
+        PaceSimulation simulation = new PaceSimulation(random, 0.5, 16 * MIB, LAG_BOUND);
+        Work load = new Work(200.0 * MIB, (double) speed * MIB, true);
+        simulation.run(load, PERIOD);
 
-        assertTrue(largestLag <= 2 * BOUND, "largestLag=" + largestLag);
-        assertTrue(written >= 3600 * speed * 0.6, "written=" + written);
+        Seen seen = simulation.run(load, 3600);
+
+        assertTrue(seen.lag() <= 2 * LAG_BOUND && seen.written() >= 0.6 * load.speed(), seen::toString);
     }
 
-    private void makeSnapshotOf400In10Seconds() {
-        sample(0, 500, 0);
-        sample(10, 600, 400);
+    /** Runs until the WAL from before the Pageserver had measured this work is in a snapshot. */
+    private static void settle(PaceSimulation simulation, Work work) {
+        for (int period = 0; period < 100 && simulation.run(work, PERIOD).recovery() >= 2 * BOUND; period++) {}
     }
 
-    private long sample(long second, long checkpoint, long snapshot) {
-        Instant now = Instant.ofEpochSecond(1_800_000_000 + second);
-        Lsn start = new Lsn(MIB);
-        pace = pace.after(now, start.plus(checkpoint * MIB), start.plus(snapshot * MIB));
-        return pace.rate(now) / MIB;
+    private PaceSimulation simulation(long lagBound) {
+        return new PaceSimulation(random, between(0.2, 4), (long) (between(4, 64) * MIB), lagBound);
+    }
+
+    /** From scattered updates on a tenth of a CPU to a load. The arguments are multiples of the Pageserver's speed. */
+    private Work work(double leastWanted, double mostWanted) {
+        double speed = between(0.1, 100) * MIB;
+        return new Work(speed * between(leastWanted, mostWanted), speed, random.nextBoolean());
+    }
+
+    private double between(double least, double most) {
+        return Math.exp(random.nextDouble(Math.log(least), Math.log(most)));
+    }
+
+    private String describe(int round, Work work, Seen seen) {
+        return "seed=" + seed + " round=" + round + " " + work + " " + seen;
+    }
+
+    /** The Pageserver replays one MiB in a second. */
+    private static WritePace atSeconds(long seconds) {
+        return pace(new ReplayLag(new ReplayCost(0, 1.0 / MIB), seconds * MIB, 0));
+    }
+
+    private static WritePace pace(ReplayLag lag) {
+        return WritePace.of(Duration.ofSeconds((long) BOUND), LAG_BOUND).after(lag);
     }
 }

@@ -34,8 +34,7 @@ class SlowedWritesTest {
     }
 
     private static Optional<String> line(String seconds, String from, String to) {
-        return Optional.of(
-                "large transactions waited %s s for snapshots between 2026-01-01T00:%sZ and 2026-01-01T00:%sZ"
-                        .formatted(seconds, from, to));
+        return Optional.of("transactions waited %s s for snapshots between 2026-01-01T00:%sZ and 2026-01-01T00:%sZ"
+                .formatted(seconds, from, to));
     }
 }

@@ -173,16 +173,22 @@ final class DatabaseRoutes {
     private CompletionStage<HttpResponse> get(ApiRequest request, AwakeField awake) {
         return findEvenIfOutdated(catalog, request)
                 .thenCompose(this::describe)
-                .thenCompose(reply -> Applied.of(catalog, reply))
-                .thenCompose(applied -> liveFields(applied.view(), awake)
-                        .thenCompose(fields -> answers.of(StatusCodes.OK, applied, fields)));
+                .thenCompose(reply -> Applied.of(catalog, reply)
+                        .thenCompose(applied -> liveFields(reply, applied.view(), awake)
+                                .thenCompose(fields -> answers.of(StatusCodes.OK, applied, fields))));
     }
 
-    private CompletionStage<Map<String, Object>> liveFields(DatabaseView view, AwakeField awake) {
+    private CompletionStage<Map<String, Object>> liveFields(DatabaseReply reply, DatabaseView view, AwakeField awake) {
         return awake.of(view)
                 .thenCombine(catalog.logs().newestOfPlatform(view.id(), SlowedWrites.CODE), (causes, slowed) -> {
                     Map<String, Object> fields = new LinkedHashMap<>(causes);
                     slowed.ifPresent(text -> fields.put("writes_slowed", text));
+                    if (reply instanceof DatabaseReply.Described described) {
+                        described
+                                .recovery()
+                                .ifPresent(time -> fields.put(
+                                        "estimated_recovery_seconds", Math.round(time.toMillis() / 100.0) / 10.0));
+                    }
                     return fields;
                 });
     }

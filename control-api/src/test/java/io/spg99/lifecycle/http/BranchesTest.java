@@ -390,7 +390,7 @@ class BranchesTest {
         // Only a deleted database has this one.
         ofDatabase.add("purge_needs_id");
         // Only the GET of one database has these, if it is awake or was slowed.
-        ofDatabase.addAll(List.of("awake_because", "writes_slowed"));
+        ofDatabase.addAll(List.of("awake_because", "estimated_recovery_seconds", "writes_slowed"));
         assertEquals(fields(schemas.at("/Database/properties")), ofDatabase);
     }
 

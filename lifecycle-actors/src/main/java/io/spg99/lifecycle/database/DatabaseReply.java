@@ -23,8 +23,18 @@ public sealed interface DatabaseReply extends LifecycleMessage {
         }
     }
 
-    /** @param keptFor how long a deletion by the API would keep the data; an earlier release does not say it */
-    record Described(DatabaseView view, Optional<Duration> keptFor) implements DatabaseReply {
+    /**
+     * An earlier release may send only the view.
+     *
+     * @param keptFor  how long a deletion by the API would keep the data
+     * @param recovery the estimated time of a recovery of a running database
+     */
+    record Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery)
+            implements DatabaseReply {
+        public Described(DatabaseView view, Optional<Duration> keptFor) {
+            this(view, keptFor, Optional.empty());
+        }
+
         public Described(DatabaseView view) {
             this(view, Optional.empty());
         }

@@ -19,8 +19,17 @@ import java.util.function.Consumer;
  */
 public final class StorageLags {
 
-    /** @param unarchivedSince the time of the oldest commit that object storage lacks */
-    public record Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {}
+    /**
+     * The lags of one database.
+     *
+     * @param unarchivedSince the time of the oldest commit that object storage lacks
+     * @param recovery        the estimated time of a recovery
+     */
+    public record Lag(long snapshotBytes, Optional<Instant> unarchivedSince, Optional<Duration> recovery) {
+        public Lag(long snapshotBytes, Optional<Instant> unarchivedSince) {
+            this(snapshotBytes, unarchivedSince, Optional.empty());
+        }
+    }
 
     private static final String SAFEKEEPER_LAG = "spg99.safekeeper.lag.bytes";
 
@@ -52,6 +61,9 @@ public final class StorageLags {
         groups.keySet().forEach(group -> addGauges(meters, group));
         Gauge.builder("spg99.snapshot.lag.bytes", this::snapshotBytes)
                 .description("WAL after the newest snapshot, if the next snapshot is due")
+                .register(meters);
+        Gauge.builder("spg99.recovery.estimate.seconds", this::recoverySeconds)
+                .description("estimated time of a recovery from the newest snapshot")
                 .register(meters);
         Gauge.builder("spg99.archive.lag.seconds", this::archiveSeconds)
                 .description("age of the oldest commit that is not in object storage yet")
@@ -108,6 +120,14 @@ public final class StorageLags {
 
     private long snapshotBytes() {
         return databases.values().stream().mapToLong(Lag::snapshotBytes).max().orElse(0);
+    }
+
+    private double recoverySeconds() {
+        return databases.values().stream()
+                .flatMap(lag -> lag.recovery().stream())
+                .mapToDouble(time -> time.toMillis() / 1000.0)
+                .max()
+                .orElse(0);
     }
 
     private double archiveSeconds() {

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
@@ -27,6 +28,7 @@ class StorageLagsTest {
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
     private static final long MIB = 1 << 20;
     private static final String SNAPSHOT = "spg99.snapshot.lag.bytes";
+    private static final String RECOVERY = "spg99.recovery.estimate.seconds";
     private static final String ARCHIVE = "spg99.archive.lag.seconds";
 
     private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -95,6 +97,16 @@ class StorageLagsTest {
         KIT.stop(world.database);
         await(SNAPSHOT, 0);
         await(ARCHIVE, 0);
+    }
+
+    @Test
+    void givenAWritersEstimateOfARecovery_thenTheGaugeHasItUntilTheDatabaseStops() {
+        behind();
+        world.report(
+                new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofMillis(12_500))));
+        await(RECOVERY, 12.5);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        await(RECOVERY, 0);
     }
 
     @Test

@@ -1,11 +1,14 @@
 package io.spg99.lifecycle.database;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
@@ -15,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -84,6 +88,29 @@ class StorageProgressTest {
 
         world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true));
         assertEquals(first, world.pageserver.receiveMessage());
+    }
+
+    @Test
+    void givenReportsEachSecond_thenTheWriterHearsOfProgressAndTheCatalogOfNothing() {
+        Advance advance = running();
+        Lsn end = new Lsn(4000);
+        PageserverReply snapshot = new PageserverReply.Snapshot(advance.timeline(), end, new Lsn(3000), 123);
+        advance.replyTo().tell(snapshot);
+        world.awaitIdle();
+        int views = world.catalog.views.size();
+
+        advance.replyTo().tell(snapshot);
+        advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED));
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true, Optional.of(Duration.ofSeconds(40))));
+
+        assertEquals(views, world.catalog.views.size());
+        assertEquals(
+                Optional.of(end),
+                world.pageserver.expectMessageClass(Advance.class).snapshot());
+        GenerationCommand progress = new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED));
+        world.generation.fishForMessage(
+                HANG,
+                command -> command.equals(progress) ? FishingOutcomes.complete() : FishingOutcomes.continueAndIgnore());
     }
 
     @Test

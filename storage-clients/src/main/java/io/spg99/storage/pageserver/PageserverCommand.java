@@ -7,6 +7,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -15,6 +16,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * <pre>
  * while a writer runs, and after it   Advance -> Snapshot, when there is one that is new to the asker
+ *                                     Advance -> Progress, unless snapshots fail or stand still
  * the end                             Forget  -> Forgotten
  * </pre>
  */
@@ -31,6 +33,8 @@ public sealed interface PageserverCommand extends StorageMessage {
      * @param sources Safekeepers that serve it
      * @param over    the generation that wrote it has ended, or a later one began there: no more will follow soon
      * @param booting a generation is starting, for which clients wait: what is due can wait too, until this is told again
+     * @param snapshot the end of the newest snapshot that the sender knows of. An earlier release sends none, and cannot
+     *                read a {@link PageserverReply.Progress}
      */
     record Advance(
             TimelineBase base,
@@ -40,11 +44,25 @@ public sealed interface PageserverCommand extends StorageMessage {
             List<WalSource> sources,
             boolean over,
             boolean booting,
-            ActorRef<PageserverReply> replyTo)
+            ActorRef<PageserverReply> replyTo,
+            Optional<Lsn> snapshot)
             implements PageserverCommand {
 
         public Advance {
             sources = List.copyOf(sources);
+        }
+
+        /** As an earlier release sends it. */
+        public Advance(
+                TimelineBase base,
+                String image,
+                WalHistory history,
+                Lsn end,
+                List<WalSource> sources,
+                boolean over,
+                boolean booting,
+                ActorRef<PageserverReply> replyTo) {
+            this(base, image, history, end, sources, over, booting, replyTo, Optional.empty());
         }
 
         @Override

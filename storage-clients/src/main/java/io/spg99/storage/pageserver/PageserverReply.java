@@ -11,7 +11,7 @@ public sealed interface PageserverReply extends StorageMessage {
     TimelineId timeline();
 
     /**
-     * The newest snapshot ends at {@code end}. It is repeated while a long one is being made.
+     * The newest snapshot ends at {@code end}. For an earlier release, it is repeated while a long one advances.
      *
      * @param horizon     start of the first WAL segment that a start on it needs; everything before that is archived
      * @param storedBytes what object storage holds of the timeline, archived WAL included
@@ -26,6 +26,9 @@ public sealed interface PageserverReply extends StorageMessage {
             this(timeline, end, horizon, storedBytes, Optional.empty(), 0);
         }
     }
+
+    /** The Pageserver is ready for the next snapshot, or is advancing with it. Only this lets a writer be slowed. */
+    record Progress(TimelineId timeline, ReplayCost cost) implements PageserverReply {}
 
     record Forgotten(TimelineId timeline) implements PageserverReply {}
 }

@@ -4,12 +4,9 @@ import io.spg99.nodes.timeline.TimelineActors;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
-import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -27,11 +24,8 @@ import org.apache.pekko.actor.typed.receptionist.Receptionist;
  */
 public final class Pageserver extends AbstractBehavior<PageserverCommand> {
 
-    /** Timelines that wait for a worker; each of them at most once. */
-    private static final int MOST_WAITING = 100_000;
-
     private final SnapshotMaker maker;
-    private final ThreadPoolExecutor workers;
+    private final RedoPools workers;
     private final TimelineActors<PageserverTimeline.Message> timelines;
 
     /**
@@ -51,17 +45,13 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
         super(context);
         context.setLoggerName(Pageserver.class);
         this.maker = maker;
-        this.workers = workers(settings.workers());
+        this.workers = RedoPools.of(settings.workers());
         this.timelines = new TimelineActors<>(
                 context,
                 timeline -> PageserverTimeline.create(timeline, settings, maker, workers, clock, context.getSelf()),
                 Props.empty());
         context.getSystem().receptionist().tell(Receptionist.register(ReceptionistPageservers.KEY, context.getSelf()));
         context.getLog().info("pageserver up: workers={}", settings.workers());
-    }
-
-    private static ThreadPoolExecutor workers(int count) {
-        return Blocking.pool(count, Duration.ofSeconds(30), MOST_WAITING, background("redo"));
     }
 
     /** Threads that let others run first, where the JVM may say so (Linux, as root): whoever serves clients on this node. */
@@ -90,7 +80,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
             case PageserverCommand.Advance advance -> forward(advance);
             case PageserverCommand.Forget forget -> {
                 if (!timelines.has(forget.timeline())) {
-                    workers.execute(() -> maker.forget(forget.timeline()));
+                    workers.forShort().execute(() -> maker.forget(forget.timeline()));
                     forget.replyTo().tell(new PageserverReply.Forgotten(forget.timeline()));
                 } else {
                     forward(forget);
@@ -115,7 +105,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     }
 
     private Behavior<PageserverCommand> onPostStop() {
-        workers.shutdownNow();
+        workers.shutDown();
         getContext().getLog().info("pageserver down");
         return this;
     }

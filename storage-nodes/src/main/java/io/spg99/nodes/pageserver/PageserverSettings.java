@@ -4,7 +4,7 @@ import io.spg99.storage.confinement.Confinement;
 import java.time.Duration;
 
 /**
- * @param workers          redo workers at the same time on this node
+ * @param workers          redo workers at the same time on this node for long replays, and as many for short ones
  * @param sharedBuffersMb  of each of them
  * @param redoDeadline     for one run; then it is killed, and tried again with twice that
  * @param cacheLimit       bytes of the snapshot before that one run may have on its disk before it gives back what it has not changed

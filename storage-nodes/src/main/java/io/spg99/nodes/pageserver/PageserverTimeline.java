@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -13,7 +14,6 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -35,14 +35,17 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *           Advance, less than that               waits for the snapshot's age                    -> due
  *           Forget                                answers, stops
  * due       the time has come                     a worker makes the snapshot                     -> working
- * working   Advance                               is remembered; far ahead, it is told the newest snapshot again
+ * working   Advance                               is remembered
  *           done                                  tells who asked; looks at what was remembered   -> resting
  *           postponed for its cost                waits for more WAL, or for the snapshot's age -> due
  *           failed                                tries again after a while                       -> due
  *           Forget                                interrupts the worker; answers when it has ended
  * </pre>
  *
- * {@link SnapshotSpacing} says how much WAL is enough.
+ * {@link SnapshotSpacing} says how much WAL is enough. The times of the snapshots give the timeline's {@link ReplayCost}.
+ *
+ * <p>In any state, the Advance of a running writer gets Progress, unless the last worker has failed or the present one
+ * stands still.
  *
  * <p>In any state, a worker deletes what no snapshot needs once the retention time has passed since a snapshot was made,
  * and again as long as there is more. If the database sleeps by then, the parent stops this actor.
@@ -64,6 +67,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private record Done(Lsn triedUpTo, SnapshotMaker.Result result) implements Message {}
 
+    /** A snapshot of the WAL between two positions, which is in the queue or is being made. */
+    private record Working(RedoRun<SnapshotMaker.Result> run, RedoPool.Watch watch, Lsn from, Lsn upTo) {}
+
     /** @param more will be old later */
     private record Collected(boolean more) implements Message {}
 
@@ -74,13 +80,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Who is told of snapshots; a database has one actor, and another after it has moved. */
     private static final int MOST_ASKERS = 4;
 
-    /** A writer hears of a running worker once it is ahead of it by this many times the WAL of one snapshot. */
+    /** A writer of an earlier release hears of progress once it is ahead of it by this many times the WAL of one snapshot. */
     private static final int FAR_AHEAD = 8;
 
     private final TimelineId timeline;
     private final PageserverSettings settings;
     private final SnapshotMaker maker;
-    private final Executor workers;
+    private final RedoPools workers;
     private final Clock clock;
     private final TimerScheduler<Message> timers;
     private final ActorRef<PageserverCommand> parent;
@@ -118,9 +124,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Work that failed is not tried again before. */
     private Instant pause = Instant.EPOCH;
 
-    private Optional<RedoRun<SnapshotMaker.Result>> working = Optional.empty();
-    /** Where the running worker's WAL ends. */
-    private Lsn workingUpTo = Lsn.ZERO;
+    private Optional<Working> working = Optional.empty();
+
+    private ReplayCost replayCost = ReplayCost.ASSUMED;
 
     /** The last worker has failed, so a running one is no sign of progress. */
     private boolean failing;
@@ -132,7 +138,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             TimelineId timeline,
             PageserverSettings settings,
             SnapshotMaker maker,
-            Executor workers,
+            RedoPools workers,
             Clock clock,
             ActorRef<PageserverCommand> parent) {
         return Behaviors.setup(context -> Behaviors.withTimers(
@@ -145,7 +151,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             TimelineId timeline,
             PageserverSettings settings,
             SnapshotMaker maker,
-            Executor workers,
+            RedoPools workers,
             Clock clock,
             ActorRef<PageserverCommand> parent) {
         super(context);
@@ -202,11 +208,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
                 .isPresent();
-        boolean farAhead = working.isPresent()
-                && !failing
-                && advance.end().isAfter(workingUpTo.plus(FAR_AHEAD * settings.walForSnapshot()));
+        boolean farAhead = advance.snapshot().isEmpty()
+                && working.filter(
+                                work -> advance.end().isAfter(work.upTo().plus(FAR_AHEAD * settings.walForSnapshot())))
+                        .isPresent()
+                && isAdvancing();
         if (askers.add(advance.replyTo()) || awaited || farAhead) {
-            // The database may have missed the answer. Its writer takes a repetition as a sign of progress.
+            // The database may have missed the answer. An earlier release takes a repetition as a sign of progress.
             snapshot.ifPresent(known -> advance.replyTo().tell(known));
         }
         boolean anew =
@@ -219,7 +227,23 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             latest = Optional.of(advance);
         }
         plan(anew);
+        if (!advance.over() && !advance.booting() && isAdvancing()) {
+            reportProgress();
+        }
         return this;
+    }
+
+    /** A timeline without work counts too, or a writer would be released between any two snapshots. */
+    private boolean isAdvancing() {
+        return !failing && working.map(work -> work.watch().isAdvancing()).orElse(true);
+    }
+
+    private void reportProgress() {
+        ReplayCost cost = working.map(work -> replayCost.during(
+                        work.upTo().minus(work.from()), work.watch().worked()))
+                .orElse(replayCost);
+        latest.filter(advance -> advance.snapshot().isPresent())
+                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, cost)));
     }
 
     /**
@@ -263,10 +287,14 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         PageserverCommand.Advance next = latest.get();
         boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
         RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait);
-        RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> maker.advance(job));
-        working = Optional.of(run);
-        workingUpTo = job.end();
-        workers.execute(run);
+        Lsn from = Lsn.min(job.end(), snapshotEnd(next));
+        long wal = job.end().minus(from);
+        RedoPool pool =
+                workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot());
+        RedoPool.Watch watch = pool.watch(() -> maker.serverCpu(timeline));
+        RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));
+        working = Optional.of(new Working(run, watch, from, job.end()));
+        pool.execute(run);
         getContext()
                 .pipeToSelf(
                         run.result(),
@@ -275,13 +303,20 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         return this;
     }
 
+    /** The database knows the snapshots from before this actor's start, and those of other Pageservers. */
+    private Lsn snapshotEnd(PageserverCommand.Advance advance) {
+        return Lsn.max(
+                snapshot.map(PageserverReply.Snapshot::end).orElse(Lsn.ZERO),
+                advance.snapshot().orElse(advance.base().end()));
+    }
+
     private Behavior<Message> onOld() {
         if (collecting.isPresent() || forgetting.isPresent()) {
             return this;
         }
         RedoRun<Boolean> run = new RedoRun<>(() -> maker.collect(timeline));
         collecting = Optional.of(run);
-        workers.execute(run);
+        workers.forLong().execute(run);
         getContext()
                 .pipeToSelf(
                         run.result(),
@@ -333,6 +368,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     private Behavior<Message> onDone(Done done) {
+        Working work = working.orElseThrow();
+        Optional<Lsn> reached = done.result().newest().map(Manifest::end).filter(end -> end.isAfter(work.from()));
+        if (reached.isPresent()) {
+            replayCost = replayCost.after(
+                    reached.get().minus(work.from()), work.watch().worked());
+        }
         failing = false;
         working = Optional.empty();
         SnapshotSpacing spacing = settings.spacing();
@@ -349,6 +390,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             return forget();
         }
         done.result().newest().ifPresent(newest -> tell(newest, done.result()));
+        if (reached.isPresent()) {
+            reportProgress();
+        }
         plan(false);
         return this;
     }
@@ -391,7 +435,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Behavior<Message> onForget(PageserverCommand.Forget forget) {
         forgetting = Optional.of(forget.replyTo());
         timers.cancelAll();
-        working.ifPresent(RedoRun::cancel);
+        working.map(Working::run).ifPresent(RedoRun::cancel);
         collecting.ifPresent(RedoRun::cancel);
         return forget();
     }
@@ -400,13 +444,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent() || collecting.isPresent()) {
             return this;
         }
-        workers.execute(() -> maker.forget(timeline));
+        workers.forShort().execute(() -> maker.forget(timeline));
         forgetting.ifPresent(asker -> asker.tell(new PageserverReply.Forgotten(timeline)));
         return Behaviors.stopped();
     }
 
     private Behavior<Message> onPostStop() {
-        working.ifPresent(RedoRun::cancel);
+        working.map(Working::run).ifPresent(RedoRun::cancel);
         collecting.ifPresent(RedoRun::cancel);
         return this;
     }

@@ -53,6 +53,9 @@ final class RedoRun<T> implements Runnable {
         cancelled = true;
         if (runner != null) {
             runner.interrupt();
+        } else {
+            // A run in the queue will never begin, and its timeline need not wait for the runs before it.
+            result.completeExceptionally(new IOException("cancelled"));
         }
     }
 }

@@ -9,6 +9,7 @@ import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.postgres.ProcessTree;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
@@ -332,6 +333,11 @@ public final class RedoWorker implements SnapshotMaker {
         } finally {
             storedBytes.forget(timeline);
         }
+    }
+
+    @Override
+    public Duration serverCpu(TimelineId timeline) {
+        return ProcessTree.cpuOfServerIn(directories.pgdata(timeline));
     }
 
     /** Makes the next snapshot count the timeline's objects again, because somebody else has deleted some. */

@@ -4,6 +4,7 @@ import io.spg99.nodes.pageserver.cache.PageCache;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +47,11 @@ public final class ServingSnapshotMaker implements SnapshotMaker {
     @Override
     public boolean collect(TimelineId timeline) throws IOException {
         return maker.collect(timeline);
+    }
+
+    @Override
+    public Duration serverCpu(TimelineId timeline) {
+        return maker.serverCpu(timeline);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 
 /** Port: what a Pageserver's actors have done for them. All methods block; an interrupt ends them soon. */
@@ -42,6 +43,11 @@ public interface SnapshotMaker {
      * @return whether there is more of it, which is not old enough yet, or is being read
      */
     boolean collect(TimelineId timeline) throws IOException;
+
+    /** Returns the CPU time of the PostgreSQL server that is making the timeline's snapshot, or zero if none runs. */
+    default Duration serverCpu(TimelineId timeline) {
+        return Duration.ZERO;
+    }
 
     /** Drops what is kept locally for a timeline that is being deleted. */
     default void forget(TimelineId timeline) {}

@@ -1,12 +1,15 @@
 package io.spg99.nodes.pageserver;
 
+import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.StorageMessage;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
@@ -30,9 +33,12 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -66,6 +72,9 @@ class PageserverTest {
         final AtomicInteger collectionFailures = new AtomicInteger();
         final AtomicInteger left = new AtomicInteger();
         volatile boolean blocked;
+
+        /** Whether the server of a blocked run uses no CPU time. */
+        volatile boolean frozen;
 
         /** What a job that may wait costs. */
         volatile Optional<SnapshotCost> cost = Optional.empty();
@@ -119,6 +128,11 @@ class PageserverTest {
                 throw new IOException("object storage is away");
             }
             return left.getAndUpdate(left -> Math.max(left - 1, 0)) > 0;
+        }
+
+        @Override
+        public Duration serverCpu(TimelineId timeline) {
+            return frozen ? Duration.ZERO : Duration.ofNanos(System.nanoTime());
         }
 
         void collected() throws InterruptedException {
@@ -235,6 +249,124 @@ class PageserverTest {
 
         expectSnapshot(0x1001000);
         asker.expectMessage(new PageserverReply.Forgotten(BASE.timeline()));
+    }
+
+    /** Sends an Advance as this release does. */
+    private void report(ActorRef<PageserverCommand> told, TimelineBase base, Lsn snapshot, long wal, boolean over) {
+        told.tell(new PageserverCommand.Advance(
+                base,
+                "image",
+                WalHistory.of(1, BASE.start()).append(2, BASE.end()),
+                snapshot.plus(wal),
+                List.of(),
+                over,
+                false,
+                asker.getRef(),
+                Optional.of(snapshot)));
+    }
+
+    private static TimelineBase base(int number) {
+        return new TimelineBase(
+                new TimelineId("%032x".formatted(number)),
+                BASE.systemIdentifier(),
+                BASE.segmentSize(),
+                BASE.start(),
+                new byte[160]);
+    }
+
+    @Test
+    void givenASnapshot_thenItsTimeGivesTheCostThatTheWriterHears() {
+        report(pageserver, BASE, BASE.end(), 1L << 50, true);
+
+        asker.expectMessageClass(PageserverReply.Snapshot.class);
+        ReplayCost cost =
+                asker.expectMessageClass(PageserverReply.Progress.class).cost();
+        assertTrue(cost.secondsPerByte() < ReplayCost.ASSUMED.secondsPerByte(), cost::toString);
+
+        report(pageserver, BASE, BASE.end().plus(1L << 50), 1000, false);
+        asker.expectMessage(new PageserverReply.Progress(BASE.timeline(), cost));
+    }
+
+    @Test
+    void givenALateSnapshot_thenTheCostRises_andProgressEndsWhileItsServerIsFrozen() throws Exception {
+        report(pageserver, BASE, BASE.end(), 1000, true);
+        maker.next();
+        asker.expectMessageClass(PageserverReply.Snapshot.class);
+        asker.expectMessageClass(PageserverReply.Progress.class);
+        maker.blocked = true;
+        report(pageserver, BASE, BASE.end(), 5 << 20, false);
+        maker.next();
+        Awaitility.await("a higher cost")
+                .until(() -> progress()
+                        .filter(cost -> cost.secondsPerByte() > ReplayCost.ASSUMED.secondsPerByte())
+                        .isPresent());
+
+        maker.frozen = true;
+        Awaitility.await("no progress").until(() -> progress().isEmpty());
+        maker.frozen = false;
+        Awaitility.await("progress").until(() -> progress().isPresent());
+        KIT.stop(pageserver);
+    }
+
+    /** A repeated Advance always gets the newest snapshot, so a Progress would come between two of those. */
+    private Optional<ReplayCost> progress() {
+        report(pageserver, BASE, BASE.end(), 5 << 20, false);
+        report(pageserver, BASE, BASE.end(), 5 << 20, false);
+        Optional<ReplayCost> between = Optional.empty();
+        for (int snapshots = 0; snapshots < 2; ) {
+            if (asker.receiveMessage() instanceof PageserverReply.Progress progress) {
+                between = snapshots == 1 ? Optional.of(progress.cost()) : between;
+            } else {
+                snapshots++;
+            }
+        }
+        return between;
+    }
+
+    @Test
+    void givenBusyTimelinesOnAllWorkers_whenASmallDatabaseStops_thenItsSnapshotDoesNotWait() throws Exception {
+        maker.blocked = true;
+        report(pageserver, base(1), BASE.end(), 1L << 30, true);
+        maker.next();
+        // This one seems cheap, but its writer is still busy.
+        report(pageserver, base(2), BASE.end(), 1, false);
+        report(pageserver, base(2), BASE.end(), 5 << 20, false);
+        maker.none();
+
+        report(pageserver, BASE, BASE.end(), 5 << 20, true);
+
+        assertEquals(BASE.timeline(), maker.next().base().timeline());
+        pageserver.tell(new PageserverCommand.Forget(base(2).timeline(), asker.getRef()));
+        asker.fishForMessage(
+                HANG,
+                reply -> reply instanceof PageserverReply.Forgotten
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
+        KIT.stop(pageserver);
+    }
+
+    /** What the previous release has of {@link PageserverCommand.Advance}, in part. */
+    record PreviousAdvance(String image, Lsn end, List<String> sources, boolean over) implements StorageMessage {}
+
+    @Test
+    void givenAnAdvanceBetweenTwoReleases_thenEachReadsThatOfTheOther() {
+        Serialization serialization = SerializationExtension.get(KIT.system());
+        PreviousAdvance previous = new PreviousAdvance("image", BASE.end(), List.of(), true);
+        int serializer = serialization.findSerializerFor(previous).identifier();
+
+        PageserverCommand.Advance read = (PageserverCommand.Advance) serialization
+                .deserialize(
+                        serialization.serialize(previous).get(), serializer, PageserverCommand.Advance.class.getName())
+                .get();
+
+        assertEquals(Optional.empty(), read.snapshot());
+        assertEquals(
+                previous,
+                serialization
+                        .deserialize(serialization.serialize(read).get(), serializer, PreviousAdvance.class.getName())
+                        .get());
+        KIT.serializationTestKit()
+                .verifySerialization(new PageserverReply.Progress(BASE.timeline(), ReplayCost.ASSUMED), true);
     }
 
     /** Returns a Pageserver with a snapshot at 0x1001000, whose next one costs as much as 16 MB of WAL pay for. */
@@ -469,12 +601,7 @@ class PageserverTest {
                 gate,
                 Clock.systemUTC()));
         for (int i = 0; i < 5; i++) {
-            TimelineBase base = new TimelineBase(
-                    new TimelineId("%032x".formatted(i + 1)),
-                    BASE.systemIdentifier(),
-                    BASE.segmentSize(),
-                    BASE.start(),
-                    new byte[160]);
+            TimelineBase base = base(i + 1);
             for (int again = 0; again < 3; again++) {
                 told.tell(new PageserverCommand.Advance(
                         base,

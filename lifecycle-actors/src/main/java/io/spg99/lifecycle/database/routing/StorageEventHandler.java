@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.history.Archiving;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.provisioning.Creation;
@@ -51,12 +52,24 @@ public record StorageEventHandler(
     }
 
     public Step.Go onPageserver(Existing database, PageserverReply reply) {
-        if (!(reply instanceof PageserverReply.Snapshot snapshot)
-                || !snapshot.timeline().equals(database.spec().timeline())) {
+        if (!reply.timeline().equals(database.spec().timeline())) {
             return actor.ignoreStale(reply);
         }
+        return switch (reply) {
+            case PageserverReply.Snapshot snapshot -> onSnapshot(database, snapshot);
+            case PageserverReply.Progress progress -> Step.act(() -> storage.onProgress(database, progress.cost()));
+            case PageserverReply.Forgotten forgotten -> actor.ignoreStale(forgotten);
+        };
+    }
+
+    /** While a writer waits for the next snapshot, the Pageserver repeats its newest one each second. */
+    private Step.Go onSnapshot(Existing database, PageserverReply.Snapshot snapshot) {
+        Measures before = storage.known(database);
         storage.onSnapshot(snapshot);
-        return projection.onMeasured(database);
+        boolean repeated = database.lifecycle() == Lifecycle.READY
+                && before.equals(storage.known(database))
+                && before.snapshotEnd().equals(database.measures().snapshotEnd());
+        return repeated ? Step.NOTHING : projection.onMeasured(database);
     }
 
     private Step.Go onAdvanced(Existing database, QuorumEvent.Advanced advanced) {

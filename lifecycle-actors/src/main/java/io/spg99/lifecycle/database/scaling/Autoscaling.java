@@ -111,6 +111,7 @@ public final class Autoscaling {
                 waitingClients,
                 storage.storedBytes(database),
                 actor.now());
+        storage.onLoad(load);
         if (load.wantsSnapshot()) {
             storage.requireSnapshot(database);
         }

@@ -102,7 +102,8 @@ public final class DatabaseStatus {
                 ? new DatabaseReply.Described(
                         view(database),
                         Optional.of(
-                                actor.services().historyServices().deletions().periodOf(database)))
+                                actor.services().historyServices().deletions().periodOf(database)),
+                        storage.recovery(database))
                 : new DatabaseReply.NotFound();
     }
 

@@ -41,7 +41,7 @@ public final class LagReporter {
         gauges.accept(known.walEnd().map(end -> {
             Optional<Instant> unarchived =
                     end.isAfter(Window.archivedEnd(database, known)) ? storage.unarchivedSince() : Optional.empty();
-            return new Lag(snapshotLag(database, known, end), unarchived);
+            return new Lag(snapshotLag(database, known, end), unarchived, storage.recovery(database));
         }));
     }
 

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.HistoryServices;
@@ -14,6 +15,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
@@ -56,6 +58,9 @@ public final class StorageProgress {
     private long checks;
 
     private Optional<Instant> unarchivedSince = Optional.empty();
+
+    /** The writer's last report. Its estimate of a recovery changes each second, so nothing stores it. */
+    private Optional<GenerationEvent.Load> lastLoad = Optional.empty();
 
     public StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
         this.actor = actor;
@@ -148,6 +153,26 @@ public final class StorageProgress {
         computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshot.end()));
     }
 
+    /** Passes a sign of the Pageserver's progress on to the writer. */
+    public void onProgress(Existing database, ReplayCost cost) {
+        computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshotEnd(database), Optional.of(cost)));
+    }
+
+    public void onLoad(GenerationEvent.Load load) {
+        lastLoad = Optional.of(load);
+    }
+
+    /** Returns the estimated time of a recovery, if the database is ready and its writer has reported one. */
+    public Optional<Duration> recovery(Existing database) {
+        return lastLoad.filter(load -> database.lifecycle() == Lifecycle.READY && computes.isWriter(load.generation()))
+                .flatMap(GenerationEvent.Load::recovery);
+    }
+
+    /** Returns where the timeline begins if no snapshot is known. */
+    private Lsn snapshotEnd(Existing database) {
+        return known(database).snapshotEnd().orElse(database.made().timeline().end());
+    }
+
     /**
      * Passes the quorum's report on. The system database keeps a little WAL to itself: metrics make it grow all the
      * time, and the Pageserver would spend dozens of requests on a snapshot of a few kB every ten minutes.
@@ -224,7 +249,8 @@ public final class StorageProgress {
                 advanced.sources(),
                 advanced.over(),
                 database.lifecycle() == Lifecycle.BOOTING,
-                pageserverReplies)));
+                pageserverReplies,
+                Optional.of(snapshotEnd(database)))));
         told = owner;
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }
@@ -234,12 +260,10 @@ public final class StorageProgress {
      * their WAL, and a start after an undelete replays it.
      */
     private boolean needsNoSnapshot(Existing database, QuorumEvent.Advanced advanced) {
-        Lsn snapshotEnd =
-                known(database).snapshotEnd().orElse(database.made().timeline().end());
         long least = actor.services().historyServices().lags().walForSnapshot();
         return database.isHidden()
                 && database.lifecycle() != Lifecycle.DELETING
-                && snapshotEnd.plus(least).isAfter(advanced.end());
+                && snapshotEnd(database).plus(least).isAfter(advanced.end());
     }
 
     /** A report during a deletion would make a Pageserver write objects after it has answered {@code Forget}. */

@@ -1,0 +1,25 @@
+package io.spg99.compute.generation;
+
+import io.spg99.storage.pageserver.ReplayCost;
+import java.time.Duration;
+
+/**
+ * A writer's WAL that is in no snapshot.
+ *
+ * @param beforeCheckpoint the bytes up to the writer's last checkpoint, which the next snapshot can contain
+ * @param afterCheckpoint  the later bytes, which need another checkpoint first
+ */
+record ReplayLag(ReplayCost cost, long beforeCheckpoint, long afterCheckpoint) {
+
+    static final ReplayLag NONE = new ReplayLag(ReplayCost.ASSUMED, 0, 0);
+
+    /** Returns the time that a recovery would take now. */
+    Duration recovery() {
+        return cost.of(beforeCheckpoint + afterCheckpoint);
+    }
+
+    /** Returns that time without its fixed part. */
+    double secondsForWal() {
+        return cost.secondsForWal(beforeCheckpoint + afterCheckpoint);
+    }
+}

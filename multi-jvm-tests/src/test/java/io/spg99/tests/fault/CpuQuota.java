@@ -1,0 +1,36 @@
+package io.spg99.tests.fault;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.awaitility.Awaitility;
+
+/** A cgroup that limits a process, and the processes that it starts later, to a part of one CPU. */
+final class CpuQuota implements AutoCloseable {
+
+    private static final Path GROUPS = Path.of("/sys/fs/cgroup/cpu");
+    private static final int PERIOD_MICROS = 100_000;
+
+    private final Path group;
+
+    CpuQuota() throws IOException {
+        assumeTrue(Files.isWritable(GROUPS.resolve("tasks")), "needs root and the CPU controller of cgroup v1");
+        group = Files.createDirectory(
+                GROUPS.resolve("spg99-quota-" + ProcessHandle.current().pid()));
+    }
+
+    void limit(long pid, int percent) throws IOException {
+        Files.writeString(group.resolve("cpu.cfs_period_us"), String.valueOf(PERIOD_MICROS));
+        Files.writeString(group.resolve("cpu.cfs_quota_us"), String.valueOf(PERIOD_MICROS * percent / 100));
+        Files.writeString(group.resolve("cgroup.procs"), String.valueOf(pid));
+    }
+
+    /** Waits until its processes have ended. */
+    @Override
+    public void close() throws IOException {
+        Files.writeString(group.resolve("cpu.cfs_quota_us"), "-1");
+        Awaitility.await("the cgroup is empty").ignoreExceptions().until(() -> Files.deleteIfExists(group));
+    }
+}

@@ -100,7 +100,13 @@ record PageserverHistory(
 
     @Override
     public IntegrityReport inspect(Inspection inspection) throws IOException {
-        return inspections.inspect(inspection);
+        try {
+            return inspections.inspect(inspection);
+        } finally {
+            if (inspection.mode() == Inspection.Mode.REPAIR) {
+                inspection.timelines().forEach(timeline -> redo.discardKeptFiles(timeline.id()));
+            }
+        }
     }
 
     @Override

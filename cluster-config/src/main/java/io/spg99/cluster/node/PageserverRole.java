@@ -90,7 +90,8 @@ final class PageserverRole {
                         clock,
                         formats,
                         uploader)
-                .withPatches(() -> formats.allowsPatches() && consent.getAsBoolean());
+                .withPatches(() -> formats.allowsPatches() && consent.getAsBoolean())
+                .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
         Sealer sealer = Sealer.open(

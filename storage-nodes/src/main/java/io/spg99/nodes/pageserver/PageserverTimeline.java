@@ -286,7 +286,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         PageserverCommand.Advance next = latest.get();
         boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
-        RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait);
+        RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait, next.over());
         Lsn from = Lsn.min(job.end(), snapshotEnd(next));
         long wal = job.end().minus(from);
         RedoPool pool =

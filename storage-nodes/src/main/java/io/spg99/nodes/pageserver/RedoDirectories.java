@@ -8,8 +8,9 @@ import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.UUID;
 
-/** Where redo workers run: of each timeline one at a time, and nothing is left of it afterwards. */
+/** Where redo workers run. A timeline has one at a time, and only its {@link KeptDirectories kept files} outlast it. */
 record RedoDirectories(Path root) {
 
     /** Removes what an earlier run of the program left in {@code root}: processes and files. Blocks. */
@@ -37,6 +38,11 @@ record RedoDirectories(Path root) {
     /** Where its WAL is put as long as it is not certain that there will be a run. */
     Path wal(TimelineId timeline) {
         return root.resolve(timeline.value() + ".wal");
+    }
+
+    /** Returns a new name for a directory of kept files. */
+    Path kept(TimelineId timeline) {
+        return root.resolve(timeline.value() + ".kept-" + UUID.randomUUID());
     }
 
     /** Name for a temporary file of that timeline's run. */

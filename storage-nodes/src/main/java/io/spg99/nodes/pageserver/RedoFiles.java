@@ -70,7 +70,9 @@ record RedoFiles(
     /** Ends the agent. The directory stays. */
     @Override
     public void close() throws IOException {
-        through.ifPresent(ReadThrough::close);
+        if (through.isPresent()) {
+            through.get().closeAndWait();
+        }
         if (shared.isPresent()) {
             FileTree.delete(shared.get());
         }

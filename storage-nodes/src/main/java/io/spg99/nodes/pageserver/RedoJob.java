@@ -14,12 +14,25 @@ import java.util.List;
  * @param end     two Safekeepers have the WAL up to here
  * @param sources Safekeepers that serve it
  * @param mayWait only the amount of WAL has made the snapshot due, so a costly one may wait for more
+ * @param ended   the generation has ended, so no further snapshot follows soon
  */
 public record RedoJob(
-        TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources, boolean mayWait) {
+        TimelineBase base,
+        String image,
+        WalHistory history,
+        Lsn end,
+        List<WalSource> sources,
+        boolean mayWait,
+        boolean ended) {
 
     public RedoJob {
         sources = List.copyOf(sources);
+    }
+
+    /** A job for a writer that runs. */
+    public RedoJob(
+            TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources, boolean mayWait) {
+        this(base, image, history, end, sources, mayWait, false);
     }
 
     /** A job that makes its snapshot at any cost. */

@@ -76,6 +76,8 @@ public final class RedoWorker implements SnapshotMaker {
     private final WalUploader uploader;
     private final BooleanSupplier mayDelete;
     private final BooleanSupplier mayPatch;
+    private final long keptBytes;
+    private final KeptDirectories kept;
     private final SnapshotRetention retention;
     private final SecureRandom random = new SecureRandom();
     private final IndexCache indexes = new IndexCache();
@@ -110,7 +112,7 @@ public final class RedoWorker implements SnapshotMaker {
             throws IOException {
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
         return new RedoWorker(
-                replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt, () -> false);
+                replayer, objects, identity, clock, format, uploader, uploader::allNodesReadIt, () -> false, 0);
     }
 
     /** A worker that archives raw segments, which every release reads. */
@@ -128,7 +130,7 @@ public final class RedoWorker implements SnapshotMaker {
             throws IOException {
         WalUploader uploader = new WalUploader(objects, identity, () -> false);
         Replayer replayer = Replayer.open(binaries, user, images, library, directory, settings);
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true, () -> false);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, () -> true, () -> false, 0);
     }
 
     /** A worker for a platform on which every program reads all manifest versions and compressed WAL. */
@@ -156,7 +158,8 @@ public final class RedoWorker implements SnapshotMaker {
             Supplier<ManifestFormat> format,
             WalUploader uploader,
             BooleanSupplier mayDelete,
-            BooleanSupplier mayPatch) {
+            BooleanSupplier mayPatch,
+            long keptBytes) {
         this.replayer = replayer;
         this.images = replayer.images();
         this.objects = objects;
@@ -168,6 +171,8 @@ public final class RedoWorker implements SnapshotMaker {
         this.uploader = uploader;
         this.mayDelete = mayDelete;
         this.mayPatch = mayPatch;
+        this.keptBytes = keptBytes;
+        this.kept = new KeptDirectories(directories, keptBytes, KeptDirectories.IDLE_LIMIT, replayer.readers());
         this.retention = new SnapshotRetention(settings.retention(), SnapshotRetention.PARALLEL);
     }
 
@@ -177,7 +182,16 @@ public final class RedoWorker implements SnapshotMaker {
      * @param allowed asked for each snapshot that would have some; it may block
      */
     public RedoWorker withPatches(BooleanSupplier allowed) {
-        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, allowed);
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, allowed, keptBytes);
+    }
+
+    /**
+     * Returns a worker to use instead of this one, which keeps the files of busy timelines for their next snapshots.
+     *
+     * @param bytes the limit for all timelines together
+     */
+    public RedoWorker keepingFiles(long bytes) {
+        return new RedoWorker(replayer, objects, identity, clock, format, uploader, mayDelete, mayPatch, bytes);
     }
 
     @Override
@@ -198,7 +212,12 @@ public final class RedoWorker implements SnapshotMaker {
         } catch (IOException | RuntimeException e) {
             // It is not known what the run has stored.
             storedBytes.forget(timeline);
+            kept.discard(timeline);
             throw e;
+        } finally {
+            if (job.ended()) {
+                kept.discard(timeline);
+            }
         }
     }
 
@@ -247,13 +266,21 @@ public final class RedoWorker implements SnapshotMaker {
             }
             SnapshotReader reader = new SnapshotReader(store, before, image);
             Manifest made;
-            try (Replay replay = new Replay(replayer, reader, image)) {
+            try (KeptDirectories.Lease lease = kept.take(before);
+                    Replay replay = new Replay(replayer, reader, image)) {
                 replay.layFiles(job.base());
-                blocks.ifPresent(replay::readAhead);
+                Map<RelationFile, BitSet> wanted = blocks.orElse(Map.of());
+                Map<RelationFile, BitSet> missing = replay.reuse(lease.directory(), wanted);
+                if (blocks.isPresent()) {
+                    replay.readAhead(missing);
+                }
                 if (scattered) {
                     replay.discardLater();
                 }
                 made = redo(job, store, reader, replay, commits, fetched, patches);
+                if (publish(store, before, made, commits) && !job.ended()) {
+                    keep(lease, replay, made, wanted);
+                }
             }
             return new Advanced(
                     Optional.of(made), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
@@ -299,15 +326,21 @@ public final class RedoWorker implements SnapshotMaker {
                 clock,
                 random.nextLong(),
                 patches ? ManifestFormat.WITH_PATCHES : format.get());
-        Manifest manifest = replay.storeChanges(store, target);
+        return replay.storeChanges(store, target);
+    }
+
+    /** Returns false if another Pageserver has published the same snapshot. */
+    private static boolean publish(SnapshotStore store, Manifest before, Manifest manifest, CommitCollector commits)
+            throws IOException {
         CommitCollector.Collected collected = commits.atCheckpoint();
         new CommitSummaries(store).put(SnapshotStore.name(manifest), collected.summary(), collected.notable());
-        if (!store.publish(manifest, before)) {
-            LOG.info("timeline={} snapshot={} exists already", job.base().timeline(), end);
+        boolean published = store.publish(manifest, before);
+        if (!published) {
+            LOG.info("timeline={} snapshot={} exists already", manifest.timeline(), manifest.end());
         }
         LOG.info(
                 "timeline={} snapshot {} -> {}: generation={} files={} bytes={} layers={} manifestVersion={}",
-                job.base().timeline(),
+                manifest.timeline(),
                 before.end(),
                 manifest.end(),
                 manifest.generation(),
@@ -315,7 +348,22 @@ public final class RedoWorker implements SnapshotMaker {
                 manifest.size(),
                 manifest.layers().size(),
                 manifest.version());
-        return manifest;
+        return published;
+    }
+
+    /** The snapshot is published, so a failure here only makes the next one slower. */
+    private static void keep(
+            KeptDirectories.Lease lease, Replay replay, Manifest made, Map<RelationFile, BitSet> wanted) {
+        try {
+            lease.keep(room -> replay.leave(lease.directory(), made, wanted, room));
+        } catch (IOException e) {
+            LOG.info("no files are kept for the next snapshot: timeline={} reason={}", made.timeline(), e.toString());
+        }
+    }
+
+    /** Makes the timeline's next snapshot fetch all its blocks, as after a repair. */
+    public void discardKeptFiles(TimelineId timeline) {
+        kept.discard(timeline);
     }
 
     @Override
@@ -349,6 +397,7 @@ public final class RedoWorker implements SnapshotMaker {
     public void forget(TimelineId timeline) {
         uploader.forget(timeline);
         deadlines.remove(timeline);
+        kept.discard(timeline);
         indexes.forget(timeline);
         storedBytes.forget(timeline);
     }

@@ -8,6 +8,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.WalFiles;
+import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -27,8 +28,10 @@ import java.nio.file.StandardCopyOption;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * they are declared. They block. Closing leaves no process and no file.
  */
 final class Replay implements AutoCloseable {
+
+    private static final int THREADS = Math.min(8, Runtime.getRuntime().availableProcessors());
 
     private final Replayer shared;
     private final PostgresBinaries programs;
@@ -104,6 +109,12 @@ final class Replay implements AutoCloseable {
 
     RedoFiles files() {
         return Objects.requireNonNull(files);
+    }
+
+    /** Moves the files that the previous replay has left into place, and returns the wanted blocks that they lack. */
+    Map<RelationFile, BitSet> reuse(KeptDirectory kept, Map<RelationFile, BitSet> wanted) throws IOException {
+        Optional<ReadThrough> agent = files().through();
+        return agent.isPresent() ? kept.moveInto(pgdata, agent.get(), wanted, THREADS) : wanted;
     }
 
     /** Starts to fetch the blocks that the WAL changes, for a caller that knows them. {@link #takeWal} then does not. */
@@ -230,6 +241,16 @@ final class Replay implements AutoCloseable {
                     + before.timeline() + " directory=" + pgdata);
         }
         return manifest;
+    }
+
+    /** Moves files out for the next replay. See {@link KeptDirectory#takeFrom}. */
+    void leave(KeptDirectory kept, Manifest made, Map<RelationFile, BitSet> wanted, LongPredicate room)
+            throws IOException {
+        Optional<ReadThrough> agent = files().through();
+        if (agent.isPresent()) {
+            agent.get().closeAndWait();
+            kept.takeFrom(pgdata, agent.get(), before, made, wanted, room, THREADS);
+        }
     }
 
     /** Lets {@link #close} return before the files are deleted, which takes long if their blocks are scattered. */

@@ -14,17 +14,45 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * Creates the relation files of one data directory and writes blocks into them. Files are named by their index in the
  * {@link PresenceMap}. Any thread may call it, and calls block on the disk.
- *
- * @param creationLimit how long to wait for another thread or process that is creating a file
  */
-record BlockFiles(Path pgdata, OsUser user, PresenceMap map, Duration creationLimit) {
+final class BlockFiles {
 
     /** Creating a file takes about this long. The creator may be another process, which sends no signal at the end. */
     private static final Duration CREATION_POLL = Duration.ofNanos(200_000);
+
+    private final Path pgdata;
+    private final OsUser user;
+    private final PresenceMap map;
+    private final Duration creationLimit;
+
+    /** Writers share it, and {@link #close} takes it alone. It guards {@link #closed}. */
+    private final ReadWriteLock writing = new ReentrantReadWriteLock();
+
+    private boolean closed;
+
+    /** @param creationLimit how long to wait for another thread or process that is creating a file */
+    BlockFiles(Path pgdata, OsUser user, PresenceMap map, Duration creationLimit) {
+        this.pgdata = pgdata;
+        this.user = user;
+        this.map = map;
+        this.creationLimit = creationLimit;
+    }
+
+    /** Waits for the running writes, and makes all later ones fail. */
+    void close() {
+        writing.writeLock().lock();
+        try {
+            closed = true;
+        } finally {
+            writing.writeLock().unlock();
+        }
+    }
 
     private Path path(int file) {
         return pgdata.resolve(map.file(file).path());
@@ -36,6 +64,18 @@ record BlockFiles(Path pgdata, OsUser user, PresenceMap map, Duration creationLi
 
     /** Writes {@code content}, which has the blocks of the pieces in their order. The caller has claimed them. */
     void write(List<Piece> pieces, ByteBuffer content) throws IOException {
+        writing.readLock().lock();
+        try {
+            if (closed) {
+                throw new IOException("the agent has ended: pgdata=" + pgdata);
+            }
+            writePieces(pieces, content);
+        } finally {
+            writing.readLock().unlock();
+        }
+    }
+
+    private void writePieces(List<Piece> pieces, ByteBuffer content) throws IOException {
         Map<Integer, FileChannel> open = new HashMap<>();
         try {
             for (Piece piece : pieces) {

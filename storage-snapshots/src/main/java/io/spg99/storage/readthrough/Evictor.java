@@ -680,6 +680,13 @@ final class Evictor {
         }
     }
 
+    /** Returns when the running eviction of a closed agent has ended. No other one begins. */
+    void awaitEnd() throws IOException {
+        synchronized (lock) {
+            stopHolePunch();
+        }
+    }
+
     /** Ends the program that punches holes. It takes no lock, so that it does not wait for a running eviction. */
     void stopHolePunch() throws IOException {
         HolePunch running = punch;

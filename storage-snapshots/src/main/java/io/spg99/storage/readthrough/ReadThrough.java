@@ -407,6 +407,16 @@ public final class ReadThrough implements AutoCloseable {
         }
     }
 
+    /**
+     * Stops serving, and returns when this agent can no longer change a file. A late answer of the source would
+     * otherwise write an old block into the next data directory of the same path.
+     */
+    public void closeAndWait() throws IOException {
+        close();
+        files.close();
+        evictor.awaitEnd();
+    }
+
     /** Stops serving, without blocking. The files stay, and reads of missing blocks wait for another agent. */
     @Override
     public void close() {

@@ -34,15 +34,6 @@ final class DiskCache {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskCache.class);
 
-    /** The cache leaves a fifth of its disk free, because a kubelet evicts pods when less than 15 % is. */
-    private static final int RESERVE_PARTS = 5;
-
-    /** On a disk that others have filled beyond that, the cache still gets this part, so that wakes stay fast. */
-    private static final int LEAST_PARTS = 100;
-
-    /** Even then it leaves this much of its disk free, or a tenth if that is less: a Safekeeper may use the same disk. */
-    private static final long RESERVE = 4L << 30;
-
     /** A damaged disk would otherwise fill the log. */
     private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
@@ -166,7 +157,7 @@ final class DiskCache {
         try {
             createPrivate(Objects.requireNonNull(file.getParent()));
             File disk = directory.toFile();
-            long room = Math.min(limit, room(index.bytes() + disk.getUsableSpace(), disk.getTotalSpace()));
+            long room = Math.min(limit, DiskRoom.forCache(index.bytes() + disk.getUsableSpace(), disk.getTotalSpace()));
             Optional<TimelineId> growing = Optional.of(chunk.timeline());
             index.shrinkTo(room - ChunkIndex.charge(content.length), growing).forEach(this::deleteFile);
             if (content.length == 0 || room < ChunkIndex.charge(content.length)) {
@@ -183,16 +174,6 @@ final class DiskCache {
             delete(temporary);
             return false;
         }
-    }
-
-    /**
-     * Returns how many bytes the cache may hold, which is negative if others have used the reserve.
-     *
-     * @param available the free space and what the cache holds
-     */
-    static long room(long available, long total) {
-        long least = Math.min(total / LEAST_PARTS, available - Math.min(RESERVE, total / 10));
-        return Math.max(least, available - total / RESERVE_PARTS);
     }
 
     void remove(Chunk chunk) {

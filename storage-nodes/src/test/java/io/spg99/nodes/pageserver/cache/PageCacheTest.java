@@ -242,9 +242,9 @@ class PageCacheTest {
     @Test
     void theCacheLeavesAFifthOfItsDiskFreeAndStaysSmallOnAFullerOne() {
         long gib = 1L << 30;
-        assertEquals(100 * gib, DiskCache.room(300 * gib, 1000 * gib));
-        assertEquals(10 * gib, DiskCache.room(170 * gib, 1000 * gib));
-        assertEquals(gib, DiskCache.room(5 * gib, 1000 * gib));
-        assertEquals(0, DiskCache.room(gib, 10 * gib));
+        assertEquals(100 * gib, DiskRoom.forCache(300 * gib, 1000 * gib));
+        assertEquals(10 * gib, DiskRoom.forCache(170 * gib, 1000 * gib));
+        assertEquals(gib, DiskRoom.forCache(5 * gib, 1000 * gib));
+        assertEquals(0, DiskRoom.forCache(gib, 10 * gib));
     }
 }

@@ -1,0 +1,162 @@
+package io.spg99.nodes.pageserver;
+
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.readthrough.BlockRange;
+import io.spg99.storage.readthrough.ReadThrough;
+import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.Layer;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+
+/**
+ * The files of tables and indexes that a busy timeline's last replay has left for the next one, which then need not
+ * fetch their blocks again. They are only a cache of one published snapshot. All other files are laid out anew for each
+ * replay. For one thread at a time; methods block.
+ */
+final class KeptDirectory {
+
+    /** Keeping a file is not worth two renames if snapshots change fewer of its blocks. */
+    private static final int LEAST_USE = 32;
+
+    private static final int MOST_FILES = 256;
+
+    /** Tells a manifest from one of the same name that a repair or another Pageserver has made. */
+    private record Identity(Lsn end, long madeAtMillis, List<Layer> layers) {
+
+        static Identity of(Manifest manifest) {
+            return new Identity(manifest.end(), manifest.madeAtMillis(), manifest.layers());
+        }
+    }
+
+    private final Path directory;
+    private final List<KeptFile> files = new ArrayList<>();
+    private Optional<Identity> snapshot = Optional.empty();
+
+    /** @param directory is made for the first file, on the file system of the data directories */
+    KeptDirectory(Path directory) {
+        this.directory = directory;
+    }
+
+    boolean isOf(Manifest manifest) {
+        return snapshot.equals(Optional.of(Identity.of(manifest)));
+    }
+
+    boolean isEmpty() {
+        return files.isEmpty();
+    }
+
+    /**
+     * Moves the files into a data directory that was laid out from their snapshot, before its server starts.
+     *
+     * @param wanted the blocks that the replay will read
+     * @return those of them that must be fetched
+     */
+    Map<RelationFile, BitSet> moveInto(Path pgdata, ReadThrough agent, Map<RelationFile, BitSet> wanted, int threads)
+            throws IOException {
+        Map<RelationFile, BitSet> missing = new TreeMap<>(wanted);
+        for (KeptFile file : List.copyOf(files)) {
+            BitSet blocks = wanted.getOrDefault(file.name(), new BitSet());
+            Optional<BitSet> intact = agent.lists(file.name()) ? verify(file, blocks, threads) : Optional.empty();
+            if (intact.isEmpty()) {
+                files.remove(file);
+                Files.deleteIfExists(place(file));
+                continue;
+            }
+            Files.move(place(file), pgdata.resolve(file.name().path()));
+            agent.present(file.name());
+            BitSet there = intact.get();
+            for (int at = there.nextSetBit(0); at >= 0; at = there.nextSetBit(there.nextClearBit(at))) {
+                agent.present(new BlockRange(file.name(), at, there.nextClearBit(at) - at));
+            }
+            BitSet rest = (BitSet) blocks.clone();
+            rest.andNot(there);
+            missing.put(file.name(), rest);
+        }
+        return missing;
+    }
+
+    /** The result is empty if the file is gone, has another length, or cannot be read. */
+    private Optional<BitSet> verify(KeptFile file, BitSet blocks, int threads) {
+        try {
+            return Files.size(place(file)) == file.bytes()
+                    ? Optional.of(file.verify(place(file), blocks, threads))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Takes the files that are worth keeping out of a data directory whose server and agent have ended.
+     *
+     * @param made   the snapshot that was published from that directory
+     * @param wanted the blocks that the replay has read
+     * @param room   is asked for each file's length in turn, the file with the densest changes first
+     */
+    void takeFrom(
+            Path pgdata,
+            ReadThrough agent,
+            Manifest before,
+            Manifest made,
+            Map<RelationFile, BitSet> wanted,
+            LongPredicate room,
+            int threads)
+            throws IOException {
+        Map<RelationFile, KeptFile> known = new HashMap<>();
+        files.forEach(file -> known.put(file.name(), file));
+        wanted.forEach((name, blocks) -> {
+            if (name.fork() == RelationFile.Fork.MAIN && !name.isCatalog() && blocks.cardinality() >= LEAST_USE) {
+                known.computeIfAbsent(name, KeptFile::new);
+            }
+        });
+        files.clear();
+        List<KeptFile> worthwhile = new ArrayList<>();
+        for (KeptFile file : known.values()) {
+            Optional<BitSet> changed = agent.changed(file.name());
+            if (changed.isPresent()) {
+                file.advance(blocks(made, file), changed.get().cardinality());
+                if (file.use() >= LEAST_USE && file.blocks() > 0) {
+                    worthwhile.add(file);
+                }
+            }
+        }
+        worthwhile.sort(Comparator.comparingDouble(file -> (double) file.blocks() / file.use()));
+        for (KeptFile file : worthwhile) {
+            if (files.size() < MOST_FILES && room.test(file.bytes())) {
+                BitSet written = agent.changed(file.name()).orElseThrow();
+                written.set(Math.min(blocks(before, file), file.blocks()), file.blocks());
+                FileTree.makeOpen(directory);
+                Files.move(pgdata.resolve(file.name().path()), place(file));
+                file.remember(place(file), written, threads);
+                files.add(file);
+            }
+        }
+        snapshot = Optional.of(Identity.of(made));
+    }
+
+    private static int blocks(Manifest manifest, KeptFile file) {
+        return manifest.file(file.name().path())
+                .map(found -> (int) (found.size() / RelationFile.BLOCK))
+                .orElse(0);
+    }
+
+    private Path place(KeptFile file) {
+        return directory.resolve(file.name().path().replace('/', '-'));
+    }
+
+    void delete() throws IOException {
+        FileTree.delete(directory);
+    }
+}

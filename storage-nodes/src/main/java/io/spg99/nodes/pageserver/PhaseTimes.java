@@ -3,7 +3,7 @@ package io.spg99.nodes.pageserver;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
 
-/** How long the phases of a seal took, for its line in the log. For one thread. */
+/** How long the phases of a seal or a snapshot took, for its line in the log. For one thread. */
 final class PhaseTimes {
 
     private final long began = System.nanoTime();

@@ -235,6 +235,7 @@ public final class RedoWorker implements SnapshotMaker {
 
     /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint and the snapshot need not wait. */
     private Advanced advance(RedoJob job, SnapshotStore store, Optional<Manifest> newest) throws IOException {
+        PhaseTimes times = new PhaseTimes();
         Path image = images.files(job.image());
         if (newest.isEmpty()) {
             DataDirectory.requireBeginningWith(image, job.base());
@@ -265,6 +266,7 @@ public final class RedoWorker implements SnapshotMaker {
                 return new Advanced(newest, archived, estimate, true);
             }
             SnapshotReader reader = new SnapshotReader(store, before, image);
+            times.ended("wal");
             Manifest made;
             try (KeptDirectories.Lease lease = kept.take(before);
                     Replay replay = new Replay(replayer, reader, image)) {
@@ -277,11 +279,17 @@ public final class RedoWorker implements SnapshotMaker {
                 if (scattered) {
                     replay.discardLater();
                 }
-                made = redo(job, store, reader, replay, commits, fetched, patches);
+                times.ended("files");
+                SnapshotBuilder.Target target = redo(job, before, replay, commits.walker(), fetched, patches);
+                times.ended("replay");
+                made = replay.storeChanges(store, target);
+                times.ended("store");
                 if (publish(store, before, made, commits) && !job.ended()) {
                     keep(lease, replay, made, wanted);
                 }
             }
+            times.ended("publish");
+            log(before, made, times);
             return new Advanced(
                     Optional.of(made), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
         } finally {
@@ -296,17 +304,10 @@ public final class RedoWorker implements SnapshotMaker {
         return WalBlocks.read(wal, before.redo());
     }
 
-    private Manifest redo(
-            RedoJob job,
-            SnapshotStore store,
-            SnapshotReader reader,
-            Replay replay,
-            CommitCollector commits,
-            Path fetched,
-            boolean patches)
+    /** Runs the server to the last checkpoint, and returns the state in which that leaves the directory. */
+    private SnapshotBuilder.Target redo(
+            RedoJob job, Manifest before, Replay replay, WalRecordWalker records, Path fetched, boolean patches)
             throws IOException {
-        Manifest before = reader.manifest();
-        WalRecordWalker records = commits.walker();
         Lsn end = records.checkpointEnd();
         WalHistory history = replay.takeWal(fetched, job.history(), end).history();
         run(job.base(), replay, records.checkpoint());
@@ -319,14 +320,13 @@ public final class RedoWorker implements SnapshotMaker {
         }
         // A repair relies on the same WAL giving the same layers.
         control.writeReproducibly(replay.pgdata(), PgControl.read(images.files(job.image())));
-        SnapshotBuilder.Target target = new SnapshotBuilder.Target(
+        return new SnapshotBuilder.Target(
                 history.last().generation(),
                 control.redo(),
                 end,
                 clock,
                 random.nextLong(),
                 patches ? ManifestFormat.WITH_PATCHES : format.get());
-        return replay.storeChanges(store, target);
     }
 
     /** Returns false if another Pageserver has published the same snapshot. */
@@ -338,8 +338,12 @@ public final class RedoWorker implements SnapshotMaker {
         if (!published) {
             LOG.info("timeline={} snapshot={} exists already", manifest.timeline(), manifest.end());
         }
+        return published;
+    }
+
+    private static void log(Manifest before, Manifest manifest, PhaseTimes times) {
         LOG.info(
-                "timeline={} snapshot {} -> {}: generation={} files={} bytes={} layers={} manifestVersion={}",
+                "timeline={} snapshot {} -> {}: generation={} files={} bytes={} layers={} manifestVersion={} took {}",
                 manifest.timeline(),
                 before.end(),
                 manifest.end(),
@@ -347,8 +351,8 @@ public final class RedoWorker implements SnapshotMaker {
                 manifest.files().size(),
                 manifest.size(),
                 manifest.layers().size(),
-                manifest.version());
-        return published;
+                manifest.version(),
+                times);
     }
 
     /** The snapshot is published, so a failure here only makes the next one slower. */

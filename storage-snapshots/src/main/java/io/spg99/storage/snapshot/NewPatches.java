@@ -3,12 +3,14 @@ package io.spg99.storage.snapshot;
 import io.spg99.storage.patch.PatchEncoder;
 import io.spg99.storage.patch.PatchQueue;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.thread.Parallel;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +20,7 @@ import java.util.Optional;
 /**
  * Chooses the written blocks that one snapshot stores as patches, and keeps the {@link PatchFiles} in step with their
  * relations' files. A patch always refers to the last whole version of its block, so a read needs at most one. It grows
- * with each change, until the block is stored whole again. For one thread; methods block.
+ * with each change, until the block is stored whole again. For one caller; methods block.
  */
 final class NewPatches implements Closeable {
 
@@ -27,17 +29,29 @@ final class NewPatches implements Closeable {
 
     private static final int MOST_LIMIT = 1024;
 
+    /** One thread fetches the bases of this many blocks together, 4 MB, and makes their patches. */
+    private static final int BLOCKS_OF_A_PART = 512;
+
+    /** The patches of this many parts for each thread wait in memory, at most 4 MB. */
+    private static final int PARTS_OF_A_THREAD = 8;
+
     private final SnapshotReader before;
+    private final SnapshotReader bases;
     private final Path root;
     private final PatchQueue queue;
-    private final PatchEncoder encoder = new PatchEncoder();
+    private final int threads;
 
     /** By the path of a patch file: the blocks whose patches are in the queue. */
     private final Map<String, BitSet> queued = new HashMap<>();
 
-    /** @param root the data directory */
-    NewPatches(SnapshotReader before, Path root, Path scratch) {
+    /**
+     * @param root the data directory
+     * @param threads how many may make patches at once; the result is the same for any number
+     */
+    NewPatches(SnapshotReader before, Path root, Path scratch, int threads) {
         this.before = before;
+        this.bases = before.withoutPatches();
+        this.threads = threads;
         this.root = root;
         this.queue = new PatchQueue(scratch);
     }
@@ -79,28 +93,49 @@ final class NewPatches implements Closeable {
                         .isPresent();
     }
 
+    @SuppressWarnings("ArrayRecordComponent") // patches are never compared
+    private record Patch(int block, byte[] bytes) {}
+
     /** Queues a patch for each written block that has a short one, and returns these blocks. */
     private BitSet encode(FileChange file) throws IOException {
         FileRuns runs = before.tables().of(file.known());
-        List<FilePart> bases = file.written().get(0, file.known().blocks()).stream()
+        int[] blocks = file.written().get(0, file.known().blocks()).stream()
                 .filter(number -> runs.at(number).layer() >= 0)
+                .toArray();
+        List<int[]> parts = new ArrayList<>();
+        for (int first = 0; first < blocks.length; first += BLOCKS_OF_A_PART) {
+            parts.add(Arrays.copyOfRange(blocks, first, Math.min(blocks.length, first + BLOCKS_OF_A_PART)));
+        }
+        BitSet patched = new BitSet();
+        for (int first = 0; first < parts.size(); first += threads * PARTS_OF_A_THREAD) {
+            List<int[]> some = parts.subList(first, Math.min(parts.size(), first + threads * PARTS_OF_A_THREAD));
+            for (List<Patch> patches : Parallel.map(some, threads, part -> encode(file, runs, part))) {
+                for (Patch patch : patches) {
+                    queue.add(patch.bytes());
+                    patched.set(patch.block());
+                }
+            }
+        }
+        return patched;
+    }
+
+    private List<Patch> encode(FileChange file, FileRuns runs, int[] blocks) throws IOException {
+        List<FilePart> wanted = Arrays.stream(blocks)
                 .mapToObj(number -> new FilePart(file.known(), number, 1))
                 .toList();
-        BitSet patched = new BitSet();
+        List<Patch> patches = new ArrayList<>();
+        PatchEncoder encoder = new PatchEncoder();
         byte[] base = new byte[Blocks.SIZE];
         byte[] block = new byte[Blocks.SIZE];
         try (FileChannel channel = FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
-            before.withoutPatches().read(bases, (part, bytes, offset) -> {
+            bases.read(wanted, (part, bytes, offset) -> {
                 System.arraycopy(bytes, offset, base, 0, Blocks.SIZE);
                 DirectoryChanges.read(channel, part.first(), 1, file.size(), block);
-                Optional<byte[]> patch = encoder.encode(base, block, limit(runs.at(part.first())));
-                if (patch.isPresent()) {
-                    queue.add(patch.get());
-                    patched.set(part.first());
-                }
+                encoder.encode(base, block, limit(runs.at(part.first())))
+                        .ifPresent(patch -> patches.add(new Patch(part.first(), patch)));
             });
         }
-        return patched;
+        return patches;
     }
 
     private int limit(SnapshotFile.Run base) {

@@ -26,15 +26,14 @@ import org.slf4j.LoggerFactory;
  * Makes the next snapshot of a data directory. It counts what the changes leave of each old layer, lets
  * {@link Compaction} choose blocks to copy, and writes changed and copied blocks to new layers in the order of the
  * files. Patches get layers of their own, because they are replaced much sooner. It neither loads nor writes the run
- * table of a file that it leaves as it is. For one thread and one snapshot; blocks.
+ * table of a file that it leaves as it is. For one caller and one snapshot; blocks.
  */
 public final class SnapshotBuilder {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
 
-    /** These compress for a client that waits. Other snapshots use one thread, and leave the processors to servers. */
-    private static final int THREADS_IN_A_HURRY =
-            Math.min(8, Runtime.getRuntime().availableProcessors());
+    private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
+    private static final int MOST_THREADS = 8;
 
     private final SnapshotStore store;
     private final SnapshotReader before;
@@ -62,6 +61,20 @@ public final class SnapshotBuilder {
         /** A target that keeps the version of the previous manifest. */
         public Target(int generation, Lsn redo, Lsn end, Clock clock, long random) {
             this(generation, redo, end, clock, random, ManifestFormat.UNCHANGED);
+        }
+
+        /** A client that waits gets all processors. Other snapshots leave half of them to the servers. */
+        int threads() {
+            return Math.clamp(compacts ? PROCESSORS / 2 : PROCESSORS, 1, MOST_THREADS);
+        }
+
+        boolean makesPatches() {
+            return compacts && format == ManifestFormat.WITH_PATCHES;
+        }
+
+        /** It has other random names, because the first attempt may have stored objects. */
+        Target withoutCompaction() {
+            return new Target(generation, redo, end, clock, random + Integer.MAX_VALUE, format, false);
         }
 
         /** Names for the new objects. */
@@ -110,41 +123,34 @@ public final class SnapshotBuilder {
     }
 
     Manifest build() throws IOException {
-        if (!target.compacts()) {
-            return build(false);
-        }
-        try {
-            return build(true);
+        try (NewPatches patches = new NewPatches(
+                before, changes.root(), scratch.resolveSibling(scratch.getFileName() + ".patches"), target.threads())) {
+            return store(patches.split(changes.files(), target.makesPatches()), patches);
         } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
+            if (!target.compacts()) {
+                throw e;
+            }
             // Commits would soon wait if damage in blocks that nobody changes stopped all snapshots.
             LOG.error(
                     "trying the snapshot without compaction and new patches: timeline={} reason={}",
                     store.timeline(),
                     e.getMessage());
-            return build(false);
+            return new SnapshotBuilder(store, before, changes, target.withoutCompaction(), scratch, limits).build();
         }
     }
 
-    private Manifest build(boolean compacts) throws IOException {
-        Path queue = scratch.resolveSibling(scratch.getFileName() + ".patches");
-        try (NewPatches patches = new NewPatches(before, changes.root(), queue)) {
-            boolean makesPatches = compacts && target.format() == ManifestFormat.WITH_PATCHES;
-            return build(patches.split(changes.files(), makesPatches), patches, compacts);
-        }
-    }
-
-    private Manifest build(List<FileChange> files, NewPatches patches, boolean compacts) throws IOException {
+    private Manifest store(List<FileChange> files, NewPatches patches) throws IOException {
         NewManifest manifest = new NewManifest(store, before.manifest(), usesTables(files), limits, names);
         int[] used = before.manifest().blocksInUse();
         long changed = subtractReplaced(files, used, manifest);
         Compaction compaction = new Compaction(before.manifest(), used, limits);
-        if (compacts) {
+        if (target.compacts()) {
             compaction.plan(changed);
         }
-        if (compacts && target.format() == ManifestFormat.VERSION_1) {
+        if (target.compacts() && target.format() == ManifestFormat.VERSION_1) {
             compaction.copyForeignLayers();
         }
-        Set<String> moved = compacts ? tablesToMove(files) : Set.of();
+        Set<String> moved = target.compacts() ? tablesToMove(files) : Set.of();
         List<FileChange> data = new ArrayList<>();
         List<FileChange> patchFiles = new ArrayList<>();
         for (FileChange file : files) {
@@ -158,8 +164,7 @@ public final class SnapshotBuilder {
                 (PatchFiles.isOne(known) ? patchFiles : data).add(file);
             }
         }
-        int threads = target.compacts() ? 1 : THREADS_IN_A_HURRY;
-        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch, threads)) {
+        try (NewLayers layers = new NewLayers(store, before, limits.layerBlocks(), names, scratch, target.threads())) {
             before.tables().forEach(known(data), (i, old) -> {
                 FileChange file = data.get(i);
                 manifest.release(file.known(), old);

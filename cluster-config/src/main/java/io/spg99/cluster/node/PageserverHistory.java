@@ -6,6 +6,7 @@ import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryWork;
 import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
+import io.spg99.nodes.pageserver.SnapshotForSeal;
 import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Commits;
@@ -33,6 +34,7 @@ import java.util.stream.Collectors;
 /** The history work of this node's Pageserver. */
 record PageserverHistory(
         WalUploader uploader,
+        SnapshotForSeal snapshots,
         Sealer sealer,
         Collector collector,
         TimelineDeletion deletion,
@@ -55,6 +57,7 @@ record PageserverHistory(
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }
+        snapshots.await(request);
         return sealer.seal(request);
     }
 

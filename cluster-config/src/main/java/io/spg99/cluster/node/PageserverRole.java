@@ -17,6 +17,7 @@ import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.ServingSnapshotMaker;
+import io.spg99.nodes.pageserver.SnapshotForSeal;
 import io.spg99.nodes.pageserver.SnapshotMaker;
 import io.spg99.nodes.pageserver.WalUploader;
 import io.spg99.nodes.pageserver.cache.PageCache;
@@ -93,7 +94,11 @@ final class PageserverRole {
                 .withPatches(() -> formats.allowsPatches() && consent.getAsBoolean())
                 .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
-        node.spawn(Pageserver.create(settings, maker, clock), "pageserver");
+        SnapshotForSeal snapshots = new SnapshotForSeal(
+                node.spawn(Pageserver.create(settings, maker, clock), "pageserver"),
+                uploader,
+                node.system().scheduler(),
+                settings.redoDeadline());
         Sealer sealer = Sealer.open(
                         storage.binaries(),
                         storage.user(),
@@ -130,6 +135,7 @@ final class PageserverRole {
         node.spawn(
                 HistoryService.create(new PageserverHistory(
                         uploader,
+                        snapshots,
                         sealer,
                         collector,
                         deletion,

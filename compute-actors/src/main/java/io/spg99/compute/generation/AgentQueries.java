@@ -71,10 +71,21 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         }
     }
 
+    /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */
     void checkpoint(WriterAddress writer) throws SQLException {
         try (Connection connection = AgentSession.open(socket(writer));
                 Statement statement = connection.createStatement()) {
             statement.execute("CHECKPOINT");
+            statement.execute("""
+                    DO $$
+                    DECLARE written pg_lsn := pg_current_wal_flush_lsn();
+                    BEGIN
+                        FOR attempt IN 1..100 LOOP
+                            EXIT WHEN (SELECT count(*) FROM pg_stat_get_wal_senders()
+                                       WHERE sync_priority > 0 AND flush_lsn >= written) >= 2;
+                            PERFORM pg_sleep(0.002);
+                        END LOOP;
+                    END $$""");
         }
     }
 

@@ -185,8 +185,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Recover recover -> onRecover(recover.recovery());
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
-            case GenerationCommand.SnapshotPublished published ->
-                monitor.onSnapshot(published.end(), published.progress());
+            case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published.end(), published.progress());
+            case GenerationCommand.Checkpoint checkpoint -> monitor.onCheckpointWanted();
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());
             case GenerationCommand.Attend attend -> monitor.sampleOften();
@@ -266,7 +266,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
             case CONFIGURE -> onConfigured(took);
-            case PROBE, CHECKPOINT -> {}
+            case PROBE -> {}
+            case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case STORE_SLOTS -> slots.onStored();
             case FETCH_OLDER_WAL -> slots.onWalFetched();

@@ -42,6 +42,14 @@ public sealed interface GenerationCommand extends ComputeMessage {
         }
     }
 
+    /**
+     * Make a checkpoint, at which a snapshot for a branch can end. Only a writer that reports the time of a recovery knows
+     * this command. Answer, if it serves: {@link GenerationEvent.Checkpointed}.
+     */
+    enum Checkpoint implements GenerationCommand {
+        INSTANCE
+    }
+
     /** The database's limits have changed. No answer. */
     record SetLimits(WriteLimits limits) implements GenerationCommand {}
 

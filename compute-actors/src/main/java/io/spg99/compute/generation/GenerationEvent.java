@@ -92,6 +92,9 @@ public sealed interface GenerationEvent extends ComputeMessage {
     /** The generation is still doing maintenance, or is making progress with a stop. Its owner should keep waiting. */
     record Busy(int generation) implements GenerationEvent {}
 
+    /** The checkpoint of {@link GenerationCommand.Checkpoint} has ended or failed. */
+    record Checkpointed(int generation) implements GenerationEvent {}
+
     /** The work of {@link GenerationCommand.Maintain} has ended, whether or not it is complete. */
     record Maintained(int generation) implements GenerationEvent {}
 

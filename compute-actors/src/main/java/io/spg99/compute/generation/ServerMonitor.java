@@ -46,6 +46,9 @@ final class ServerMonitor {
     /** Whether a checkpoint was begun for the cache since the newest snapshot. */
     private boolean checkpointed;
 
+    /** Whether the owner waits for the end of the running checkpoint. */
+    private boolean checkpointAwaited;
+
     private final SlowedWrites slowed = new SlowedWrites();
     private Pacing pacing;
 
@@ -171,9 +174,22 @@ final class ServerMonitor {
         return true;
     }
 
+    /** A checkpoint that is running already is recent enough. */
+    void onCheckpointWanted() {
+        checkpointAwaited = startCheckpoint() || context.steps().isRunning(Step.CHECKPOINT);
+    }
+
+    void onCheckpointEnded() {
+        if (checkpointAwaited) {
+            checkpointAwaited = false;
+            context.owner().tell(new GenerationEvent.Checkpointed(spec.generation()));
+        }
+    }
+
     /** The next sample tries again. */
     void onCheckpointFailed() {
         checkpointed = false;
+        onCheckpointEnded();
     }
 
     /** Reads the server's statistics for the owner. */

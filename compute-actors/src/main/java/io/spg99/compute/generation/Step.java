@@ -20,7 +20,7 @@ enum Step {
     PREPARE_HANDOVER("FAREWELL"),
     /** Samples CPU and memory, and maintains the read-through cache. */
     SAMPLE,
-    /** Makes a checkpoint, at which the snapshot that a full cache needs can end. */
+    /** Makes a checkpoint, at which a snapshot can end. */
     CHECKPOINT,
     /** Checks that the server still answers. */
     PROBE("LOOK"),

@@ -26,6 +26,12 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
      */
     private static final long MUCH_WAL = 8 << 20;
 
+    /** WAL that takes this long to replay gets a checkpoint far below the bound, so that a crash or a branch is short. */
+    private static final double DEAR_SECONDS = 0.5;
+
+    /** Less WAL does not, because the Pageserver makes no snapshot of it. */
+    private static final long LEAST_DEAR_WAL = 2 << 20;
+
     private static final int MOST_SAMPLES_WITHOUT_CHECKPOINT = 5;
 
     /** At this multiple of the time bound, a writer has the Pageserver's speed. */
@@ -98,7 +104,9 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
 
     /** No snapshot can contain the WAL after the last checkpoint, so slowing the writer would not shorten its replay. */
     boolean needsCheckpoint() {
-        return isWorthASnapshot(lag.cost().secondsForWal(lag.afterCheckpoint()))
+        double seconds = lag.cost().secondsForWal(lag.afterCheckpoint());
+        return isWorthASnapshot(seconds)
+                || (timeBound.isPositive() && seconds >= DEAR_SECONDS && lag.afterCheckpoint() >= LEAST_DEAR_WAL)
                 || (timeBound.isPositive() && samplesWithoutCheckpoint >= MOST_SAMPLES_WITHOUT_CHECKPOINT);
     }
 

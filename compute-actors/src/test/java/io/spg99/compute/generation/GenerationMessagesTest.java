@@ -92,6 +92,7 @@ public class GenerationMessagesTest {
                 new GenerationCommand.Recover(RECOVERY),
                 new GenerationCommand.TakeOver(RECOVERY),
                 GenerationCommand.ShareHot.INSTANCE,
+                GenerationCommand.Checkpoint.INSTANCE,
                 GenerationCommand.PrepareHandOver.INSTANCE,
                 new GenerationCommand.SnapshotPublished(END, Optional.of(ReplayCost.ASSUMED)),
                 new GenerationCommand.SetLimits(new WriteLimits(1L << 40, 20_000_000)),
@@ -159,8 +160,8 @@ public class GenerationMessagesTest {
                                         new SlotReport.Usage(0.5, "keeps WAL"))),
                                 Map.of("old", "keeps too much"))),
                 new GenerationEvent.Maintained(4),
-                new GenerationEvent.Load(
-                        4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
+                new GenerationEvent.Checkpointed(4),
+                new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
                 new GenerationEvent.Logins(

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.gateway.lease.ReplicaRoutes;
 import io.spg99.gateway.pool.FreezeEvent;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -164,7 +165,7 @@ record CommandRouter(
             case Scale scale -> perform(database, parts.reconfiguration.onScale(database, scale));
             case Delete delete -> perform(database, parts.deletions.onDelete(database, delete));
             case Undelete undelete -> perform(database, parts.deletions.onUndelete(database, undelete));
-            case Locate locate -> runNow(() -> parts.questions.onLocate(database, locate));
+            case Locate locate -> runNow(() -> onLocate(database, locate));
             case Points points -> perform(database, parts.historyEvents.onPoints(database, points));
             case ShowHistory show -> runNow(() -> parts.questions.onShow(database, show));
             case Restore restore -> perform(database, parts.restoration.onRestore(database, restore));
@@ -191,7 +192,7 @@ record CommandRouter(
             case Wake wake -> perform(database, parts.waking.onWake(database));
             case Idle idle -> perform(database, parts.fullNode.onIdle(database, idle));
             case Queue queue -> runNow(() -> parts.autoscaling.onQueue(queue.clients()));
-            case FromGeneration event -> perform(database, parts.computeEvents.onEvent(database, event.event()));
+            case FromGeneration event -> onGenerationEvent(database, event.event());
             case FromQuorum event -> perform(database, parts.storageEvents.onQuorum(database, event.event()));
             case FromPageserver reply -> perform(database, parts.storageEvents.onPageserver(database, reply.reply()));
             case FromHistory event -> perform(database, parts.historyEvents.onEvent(database, event.event()));
@@ -333,6 +334,16 @@ record CommandRouter(
                 : performHandoff(database, parts.handoff.proceed(database));
     }
 
+    private void onLocate(Existing database, Locate locate) {
+        parts.checkpoints.before(database, locate.moment(), state -> parts.questions.onLocate(state, locate));
+    }
+
+    private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
+        return event instanceof GenerationEvent.Checkpointed
+                ? runNow(() -> parts.checkpoints.release(database))
+                : perform(database, parts.computeEvents.onEvent(database, event));
+    }
+
     private Effect<DatabaseEvent, DatabaseState> onAnswered(Existing database, Answered<?> answered) {
         if (parts.requests.isStale(answered)) {
             return ignoreStale(answered);
@@ -382,6 +393,7 @@ record CommandRouter(
                 perform(database, parts.historyEvents.onElapsed(database, timer));
             case POINT_PAUSE, POINT_ANSWER, RECORD_ARCHIVE ->
                 perform(database, parts.historyEvents.onElapsed(database, timer));
+            case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
             case TELL_WAKE -> runNow(() -> parts.projection.publish(database));
             case PROJECT -> runNow(() -> parts.projection.project(database));
         };

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
 import io.spg99.lifecycle.database.history.Archiving;
 import io.spg99.lifecycle.database.history.Expiry;
+import io.spg99.lifecycle.database.history.FreshCheckpoints;
 import io.spg99.lifecycle.database.history.HistoryEventHandler;
 import io.spg99.lifecycle.database.history.HistoryQuestions;
 import io.spg99.lifecycle.database.history.Restoration;
@@ -76,6 +77,7 @@ final class DatabaseParts {
     final StorageEventHandler storageEvents;
     final Restoration restoration;
     final HistoryQuestions questions;
+    final FreshCheckpoints checkpoints;
     final HistoryEventHandler historyEvents;
 
     /** Makes the parts in the order of their dependencies. Only the pools refer to a later part, {@link Boot}. */
@@ -146,6 +148,7 @@ final class DatabaseParts {
         });
         restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch, projection);
         questions = new HistoryQuestions(actor, storage, archiving);
+        checkpoints = new FreshCheckpoints(actor, computes, storage);
         historyEvents = new HistoryEventHandler(
                 actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, deletions, disposal));
         waking = new Waking(

@@ -7,6 +7,7 @@ import io.spg99.storage.pageserver.ReceptionistPageservers;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Clock;
 import java.util.concurrent.ThreadFactory;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
@@ -35,6 +36,15 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
      */
     record Unused(TimelineId timeline, ActorRef<PageserverTimeline.Message> actor, long commands)
             implements PageserverCommand.Private {}
+
+    /** A seal on this node asks for the job's snapshot. The answer comes when it should not wait any longer. */
+    record CatchUp(RedoJob job, ActorRef<Done> replyTo) implements PageserverCommand.Private {
+
+        @Override
+        public TimelineId timeline() {
+            return job.base().timeline();
+        }
+    }
 
     public static Behavior<PageserverCommand> create(PageserverSettings settings, SnapshotMaker maker, Clock clock) {
         return Behaviors.setup(context -> new Pageserver(context, settings, maker, clock));
@@ -68,6 +78,7 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
     public Receive<PageserverCommand> createReceive() {
         return newReceiveBuilder()
                 .onMessage(Unused.class, this::onUnused)
+                .onMessage(CatchUp.class, this::onCatchUp)
                 .onMessage(PageserverCommand.class, this::onCommand)
                 .onSignal(Terminated.class, this::onTerminated)
                 .onSignal(PostStop.class, stop -> onPostStop())
@@ -92,6 +103,15 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
 
     private void forward(PageserverCommand command) {
         timelines.tell(command.timeline(), new PageserverTimeline.Told(command));
+    }
+
+    private Behavior<PageserverCommand> onCatchUp(CatchUp seal) {
+        if (timelines.has(seal.timeline())) {
+            forward(seal);
+        } else {
+            seal.replyTo().tell(Done.getInstance());
+        }
+        return this;
     }
 
     private Behavior<PageserverCommand> onUnused(Unused unused) {

@@ -47,6 +47,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <p>In any state, the Advance of a running writer gets Progress, unless the last worker has failed or the present one
  * stands still.
  *
+ * <p>In any state, a seal that would replay much WAL gets a snapshot at once, or after the running one. It waits only
+ * while a worker advances with this timeline.
+ *
  * <p>In any state, a worker deletes what no snapshot needs once the retention time has passed since a snapshot was made,
  * and again as long as there is more. If the database sleeps by then, the parent stops this actor.
  */
@@ -57,6 +60,11 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     record Told(PageserverCommand command) implements Message {}
 
     private enum Due implements Message {
+        INSTANCE
+    }
+
+    /** Seals wait, so the worker's progress must be checked. */
+    private enum CheckSeals implements Message {
         INSTANCE
     }
 
@@ -83,6 +91,11 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** A writer of an earlier release hears of progress once it is ahead of it by this many times the WAL of one snapshot. */
     private static final int FAR_AHEAD = 8;
 
+    private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
+
+    /** If the usual WAL of a snapshot takes this long to replay, any delay makes a crash or a branch much longer. */
+    private static final double DEAR_SECONDS = 0.75;
+
     private final TimelineId timeline;
     private final PageserverSettings settings;
     private final SnapshotMaker maker;
@@ -90,6 +103,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private final Clock clock;
     private final TimerScheduler<Message> timers;
     private final ActorRef<PageserverCommand> parent;
+    private final WaitingSeals seals = new WaitingSeals();
     private long commands;
 
     /** What was told last. */
@@ -179,6 +193,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         return switch (message) {
             case Told told -> onCommand(told.command());
             case Due due -> onDue();
+            case CheckSeals check -> serveSeals(true);
             case Old old -> onOld();
             case Done done -> onDone(done);
             case Collected collected -> onCollected(collected.more());
@@ -190,6 +205,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Behavior<Message> onCommand(PageserverCommand command) {
         commands++;
         return switch (command) {
+            case Pageserver.CatchUp seal -> onCatchUp(seal);
             case PageserverCommand.Private ignored -> this;
             case PageserverCommand.Advance advance -> onAdvance(advance);
             case PageserverCommand.Forget forget -> onForget(forget);
@@ -233,6 +249,30 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         return this;
     }
 
+    private Behavior<Message> onCatchUp(Pageserver.CatchUp seal) {
+        seals.add(seal);
+        return serveSeals(false);
+    }
+
+    /** @param late a snapshot that is still in the queue now waits for those of other timelines */
+    private Behavior<Message> serveSeals(boolean late) {
+        Optional<RedoJob> job = seals.next(replayCost, latest.map(this::snapshotEnd).orElse(Lsn.ZERO), triedUpTo);
+        boolean canAdvance = latest.isPresent()
+                && forgetting.isEmpty()
+                && isAdvancing()
+                && working.map(work -> !late || work.watch().hasBegun())
+                        .orElseGet(workers.forLong()::hasIdleWorker);
+        if (job.isEmpty() || !canAdvance) {
+            seals.releaseAll();
+            return this;
+        }
+        if (working.isEmpty()) {
+            start(job.get().with(latest.orElseThrow().over()), workers.forLong());
+        }
+        timers.startSingleTimer(CheckSeals.INSTANCE, CheckSeals.INSTANCE, SEAL_CHECK);
+        return this;
+    }
+
     /** A timeline without work counts too, or a writer would be released between any two snapshots. */
     private boolean isAdvancing() {
         return !failing && working.map(work -> work.watch().isAdvancing()).orElse(true);
@@ -263,10 +303,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         boolean enough = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= gap;
         Instant now = clock.instant();
         boolean soon = required || enough;
+        boolean dear = enough && !next.over() && replayCost.secondsForWal(gap) >= DEAR_SECONDS;
+        Duration delay = dear ? Duration.ZERO : settings.delay();
         schedule(
                 next.booting()
                         ? now.plus(settings.bootLimit())
-                        : soon ? now.plus(settings.delay()) : since.plus(settings.mostAge()),
+                        : soon ? now.plus(delay) : since.plus(settings.mostAge()),
                 anew);
     }
 
@@ -287,10 +329,14 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         PageserverCommand.Advance next = latest.get();
         boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
         RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait, next.over());
-        Lsn from = Lsn.min(job.end(), snapshotEnd(next));
-        long wal = job.end().minus(from);
-        RedoPool pool =
-                workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot());
+        long wal = job.end().minus(Lsn.min(job.end(), snapshotEnd(next)));
+        start(job, workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot()));
+        return this;
+    }
+
+    private void start(RedoJob job, RedoPool pool) {
+        timers.cancel(Due.INSTANCE);
+        Lsn from = Lsn.min(job.end(), snapshotEnd(latest.orElseThrow()));
         RedoPool.Watch watch = pool.watch(() -> maker.serverCpu(timeline));
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));
         working = Optional.of(new Working(run, watch, from, job.end()));
@@ -300,7 +346,6 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         run.result(),
                         (result, failure) ->
                                 failure == null ? new Done(job.end(), result) : new Failed(describe(failure)));
-        return this;
     }
 
     /** The database knows the snapshots from before this actor's start, and those of other Pageservers. */
@@ -393,6 +438,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (reached.isPresent()) {
             reportProgress();
         }
+        serveSeals(false);
         plan(false);
         return this;
     }
@@ -416,6 +462,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private Behavior<Message> onFailed(Failed failed) {
         failing = true;
+        seals.releaseAll();
         working = Optional.empty();
         if (forgetting.isPresent()) {
             return forget();
@@ -435,6 +482,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Behavior<Message> onForget(PageserverCommand.Forget forget) {
         forgetting = Optional.of(forget.replyTo());
         timers.cancelAll();
+        seals.releaseAll();
         working.map(Working::run).ifPresent(RedoRun::cancel);
         collecting.ifPresent(RedoRun::cancel);
         return forget();

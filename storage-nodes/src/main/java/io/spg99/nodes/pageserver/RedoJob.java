@@ -39,4 +39,8 @@ public record RedoJob(
     public RedoJob(TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources) {
         this(base, image, history, end, sources, false);
     }
+
+    RedoJob with(boolean hasEnded) {
+        return new RedoJob(base, image, history, end, sources, mayWait, hasEnded);
+    }
 }

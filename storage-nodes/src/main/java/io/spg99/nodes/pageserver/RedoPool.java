@@ -28,6 +28,10 @@ final class RedoPool implements Executor {
         threads.execute(work);
     }
 
+    boolean hasIdleWorker() {
+        return threads.getActiveCount() + threads.getQueue().size() < threads.getMaximumPoolSize();
+    }
+
     void shutDown() {
         threads.shutdownNow();
     }
@@ -59,6 +63,10 @@ final class RedoPool implements Executor {
                 sampler.stop();
                 running.remove(this);
             }
+        }
+
+        boolean hasBegun() {
+            return progress != null;
         }
 
         /** A snapshot in the queue advances while any of those before it does. */

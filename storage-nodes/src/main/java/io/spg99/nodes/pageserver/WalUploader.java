@@ -86,6 +86,7 @@ public final class WalUploader {
         WalSupplier wal = (from, to, sink) -> archive.fetch(fetch(base), sources, history, from, to, sink);
         timeline(base).served = Optional.of(
                 new Served(history, (from, to, sink) -> fetch(base).fetch(sources, history, from, to, sink)));
+        timeline(base).last = Optional.of(new Call(history, end, sources));
         try {
             archive(base, history, base.start(), end, wal);
         } catch (ReplicationException e) {
@@ -111,6 +112,14 @@ public final class WalUploader {
     /** Returns where the last call for this timeline got its WAL. It is empty if this node has had none. */
     public synchronized Optional<Served> served(TimelineId id) {
         return Optional.ofNullable(timelines.get(id)).flatMap(timeline -> timeline.served);
+    }
+
+    /** The arguments of a call of {@link #archive(TimelineBase, WalHistory, Lsn, List)}. */
+    record Call(WalHistory history, Lsn end, List<WalSource> sources) {}
+
+    /** Returns the last call for this timeline. It is empty if this node has had none. */
+    synchronized Optional<Call> lastArchived(TimelineId id) {
+        return Optional.ofNullable(timelines.get(id)).flatMap(timeline -> timeline.last);
     }
 
     /** Archives WAL that the caller has, from the start of a segment on. */
@@ -158,6 +167,7 @@ public final class WalUploader {
         private final AtomicLong growth = new AtomicLong();
         private final ArchiveWriter writer;
         private volatile Optional<Served> served = Optional.empty();
+        private volatile Optional<Call> last = Optional.empty();
 
         Timeline(TimelineBase base) {
             writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this);

@@ -36,6 +36,8 @@ public enum Timer {
     RECORD_ARCHIVE,
     /** The end of the WAL is to be asked for, for the first time or again. */
     FIND_END,
+    /** The callers that locate the present moment have waited long enough for a checkpoint. */
+    FRESH_CHECKPOINT,
     /** A caller has waited long enough for the archive. */
     CATCH_UP_DEADLINE,
     /** Transactions have had their time to finish before a restore, or a failed step of it is due again. */

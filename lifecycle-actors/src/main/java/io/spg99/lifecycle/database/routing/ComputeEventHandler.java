@@ -108,6 +108,7 @@ public record ComputeEventHandler(
             case GenerationEvent.Logged logged -> actor.ignoreStale(logged);
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
+            case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
         };
     }
 
@@ -176,6 +177,7 @@ public record ComputeEventHandler(
             case GenerationEvent.Load load -> actor.ignoreStale(load);
             case GenerationEvent.Busy busy -> actor.ignoreStale(busy);
             case GenerationEvent.Maintained maintained -> actor.ignoreStale(maintained);
+            case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
             // A candidate sends logins only after it has taken over.
             case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));

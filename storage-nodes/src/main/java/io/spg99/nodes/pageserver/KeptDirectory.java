@@ -4,6 +4,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.snapshot.BlockObserver;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
@@ -98,8 +99,25 @@ final class KeptDirectory {
         }
     }
 
+    /** Call it when the server has ended. The result saves {@link #takeFrom} a read of each block that it sees. */
+    BlockObserver observeChanges(ReadThrough agent) {
+        Map<String, KeptFile> byPath = new HashMap<>();
+        for (KeptFile file : files) {
+            agent.changed(file.name()).ifPresent(changed -> {
+                file.forget(changed);
+                byPath.put(file.name().path(), file);
+            });
+        }
+        return (path, block, content) -> {
+            KeptFile file = byPath.get(path);
+            if (file != null) {
+                file.observe(block, content);
+            }
+        };
+    }
+
     /**
-     * Takes the files that are worth keeping out of a data directory whose server and agent have ended.
+     * Takes the files that are worth keeping out of a data directory whose agent has ended, after {@link #observeChanges}.
      *
      * @param made   the snapshot that was published from that directory
      * @param wanted the blocks that the replay has read

@@ -11,7 +11,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
@@ -63,9 +62,23 @@ final class KeptFile {
         use = changed + use / 2;
     }
 
-    /** Notes the content of blocks that the snapshot has taken from the file. */
+    /** Call it for the blocks that a replay has changed, before {@link #observe} and {@link #remember}. */
+    void forget(BitSet changed) {
+        changed.get(0, blocks()).stream().forEach(block -> checksums[block] = UNKNOWN);
+    }
+
+    /** Notes the content of a block that the snapshot takes from the file. Threads may do so for different blocks. */
+    void observe(int block, byte[] content) {
+        if (block < blocks()) {
+            CRC32C crc = new CRC32C();
+            crc.update(content, 0, RelationFile.BLOCK);
+            checksums[block] = (int) crc.getValue();
+        }
+    }
+
+    /** Notes the content of the other blocks that the snapshot has taken from the file. */
     void remember(Path file, BitSet written, int threads) throws IOException {
-        BitSet unused = read(file, written.get(0, blocks()), threads, (block, checksum) -> {
+        BitSet unused = read(file, select(written, false), threads, (block, checksum) -> {
             checksums[block] = checksum;
             return true;
         });
@@ -73,10 +86,15 @@ final class KeptFile {
 
     /** Returns those of the wanted blocks that the file has as the snapshot does. */
     BitSet verify(Path file, BitSet wanted, int threads) throws IOException {
-        BitSet known = new BitSet();
-        IntConsumer addIfKnown = block -> known.set(block, checksums[block] != UNKNOWN);
-        wanted.get(0, blocks()).stream().forEach(addIfKnown);
-        return read(file, known, threads, (block, checksum) -> checksums[block] == checksum);
+        return read(file, select(wanted, true), threads, (block, checksum) -> checksums[block] == checksum);
+    }
+
+    private BitSet select(BitSet among, boolean known) {
+        BitSet selected = new BitSet();
+        among.get(0, blocks()).stream()
+                .filter(block -> (checksums[block] != UNKNOWN) == known)
+                .forEach(selected::set);
+        return selected;
     }
 
     @FunctionalInterface

@@ -282,7 +282,7 @@ public final class RedoWorker implements SnapshotMaker {
                 times.ended("files");
                 SnapshotBuilder.Target target = redo(job, before, replay, commits.walker(), fetched, patches);
                 times.ended("replay");
-                made = replay.storeChanges(store, target);
+                made = replay.storeChanges(store, target, lease.directory());
                 times.ended("store");
                 if (publish(store, before, made, commits) && !job.ended()) {
                     keep(lease, replay, made, wanted);

@@ -12,6 +12,7 @@ import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.BlockObserver;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.RecoveryReadAhead;
@@ -222,6 +223,17 @@ final class Replay implements AutoCloseable {
 
     /** Stores what the server has changed, and returns the manifest, which is not published yet. */
     Manifest storeChanges(SnapshotStore store, SnapshotBuilder.Target target) throws IOException {
+        return storeChanges(store, target, BlockObserver.NONE);
+    }
+
+    /** Does the same for a replay that may {@link #leave} files in this directory. */
+    Manifest storeChanges(SnapshotStore store, SnapshotBuilder.Target target, KeptDirectory kept) throws IOException {
+        return storeChanges(
+                store, target, files().through().map(kept::observeChanges).orElse(BlockObserver.NONE));
+    }
+
+    private Manifest storeChanges(SnapshotStore store, SnapshotBuilder.Target target, BlockObserver observer)
+            throws IOException {
         clear(pgWal);
         Files.deleteIfExists(pgdata.resolve("standby.signal"));
         DataDirectory directory = new DataDirectory(pgdata);
@@ -233,7 +245,8 @@ final class Replay implements AutoCloseable {
                 files().untouched(),
                 files().through(),
                 target,
-                shared.directories().scratch(before.timeline()));
+                shared.directories().scratch(before.timeline()),
+                observer);
         // A directory that somebody deletes meanwhile looks like a database without some of its relations.
         if (!names.contains("global/pg_control")
                 || !directory.content().files().keySet().equals(names)) {

@@ -23,7 +23,15 @@ import java.util.TreeMap;
  * @param root  the data directory, which has the content of the written blocks
  * @param files all files, in the order of their paths
  */
-record DirectoryChanges(Path root, List<String> directories, List<FileChange> files) {
+record DirectoryChanges(Path root, List<String> directories, List<FileChange> files, BlockObserver observer) {
+
+    DirectoryChanges(Path root, List<String> directories, List<FileChange> files) {
+        this(root, directories, files, BlockObserver.NONE);
+    }
+
+    DirectoryChanges observedBy(BlockObserver other) {
+        return new DirectoryChanges(root, directories, files, other);
+    }
 
     /** The arguments are those of {@link SnapshotBuilder#build}. Blocks. */
     static DirectoryChanges find(

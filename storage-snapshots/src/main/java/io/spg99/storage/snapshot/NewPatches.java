@@ -15,7 +15,10 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Chooses the written blocks that one snapshot stores as patches, and keeps the {@link PatchFiles} in step with their
@@ -29,30 +32,30 @@ final class NewPatches implements Closeable {
 
     private static final int MOST_LIMIT = 1024;
 
-    /** One thread fetches the bases of this many blocks together, 4 MB, and makes their patches. */
-    private static final int BLOCKS_OF_A_PART = 512;
+    /** One thread fetches the bases of this many blocks together and makes their patches. 1 MB stays in a CPU's cache. */
+    private static final int BLOCKS_OF_A_PART = 128;
 
     /** The patches of this many parts for each thread wait in memory, at most 4 MB. */
-    private static final int PARTS_OF_A_THREAD = 8;
+    private static final int PARTS_OF_A_THREAD = 32;
 
     private final SnapshotReader before;
     private final SnapshotReader bases;
-    private final Path root;
+    private final DirectoryChanges changes;
     private final PatchQueue queue;
     private final int threads;
 
     /** By the path of a patch file: the blocks whose patches are in the queue. */
     private final Map<String, BitSet> queued = new HashMap<>();
 
-    /**
-     * @param root the data directory
-     * @param threads how many may make patches at once; the result is the same for any number
-     */
-    NewPatches(SnapshotReader before, Path root, Path scratch, int threads) {
+    /** Room for the bases of one part each. New memory for every part would cost as much as its comparisons. */
+    private final Queue<byte[]> buffers = new ConcurrentLinkedQueue<>();
+
+    /** @param threads how many may make patches at once; the result is the same for any number */
+    NewPatches(SnapshotReader before, DirectoryChanges changes, Path scratch, int threads) {
         this.before = before;
         this.bases = before.withoutPatches();
         this.threads = threads;
-        this.root = root;
+        this.changes = changes;
         this.queue = new PatchQueue(scratch);
     }
 
@@ -127,14 +130,18 @@ final class NewPatches implements Closeable {
         PatchEncoder encoder = new PatchEncoder();
         byte[] base = new byte[Blocks.SIZE];
         byte[] block = new byte[Blocks.SIZE];
-        try (FileChannel channel = FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
-            bases.read(wanted, (part, bytes, offset) -> {
+        byte[] buffer = Objects.requireNonNullElseGet(buffers.poll(), () -> new byte[BLOCKS_OF_A_PART * Blocks.SIZE]);
+        String path = file.known().path();
+        try (FileChannel channel = FileChannel.open(changes.root().resolve(path), StandardOpenOption.READ)) {
+            bases.readInto(wanted, buffer, (part, bytes, offset) -> {
                 System.arraycopy(bytes, offset, base, 0, Blocks.SIZE);
                 DirectoryChanges.read(channel, part.first(), 1, file.size(), block);
+                changes.observer().observe(path, part.first(), block);
                 encoder.encode(base, block, limit(runs.at(part.first())))
                         .ifPresent(patch -> patches.add(new Patch(part.first(), patch)));
             });
         }
+        buffers.add(buffer);
         return patches;
     }
 

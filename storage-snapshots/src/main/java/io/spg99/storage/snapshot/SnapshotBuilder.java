@@ -63,9 +63,9 @@ public final class SnapshotBuilder {
             this(generation, redo, end, clock, random, ManifestFormat.UNCHANGED);
         }
 
-        /** A client that waits gets all processors. Other snapshots leave half of them to the servers. */
+        /** A client that waits gets all processors. Other snapshots leave half of a larger machine to the servers. */
         int threads() {
-            return Math.clamp(compacts ? PROCESSORS / 2 : PROCESSORS, 1, MOST_THREADS);
+            return Math.min(PROCESSORS, Math.clamp(compacts ? PROCESSORS / 2 : PROCESSORS, 2, MOST_THREADS));
         }
 
         boolean makesPatches() {
@@ -118,13 +118,28 @@ public final class SnapshotBuilder {
             Target target,
             Path scratch)
             throws IOException {
-        DirectoryChanges changes = DirectoryChanges.find(before, directory, untouched, through);
+        return build(store, before, directory, untouched, through, target, scratch, BlockObserver.NONE);
+    }
+
+    /** Does the same, and shows the observer the blocks of which it tries to make patches. */
+    public static Manifest build(
+            SnapshotStore store,
+            SnapshotReader before,
+            DataDirectory directory,
+            DataDirectory.Content untouched,
+            Optional<ReadThrough> through,
+            Target target,
+            Path scratch,
+            BlockObserver observer)
+            throws IOException {
+        DirectoryChanges changes =
+                DirectoryChanges.find(before, directory, untouched, through).observedBy(observer);
         return new SnapshotBuilder(store, before, changes, target, scratch, SnapshotLimits.DEFAULT).build();
     }
 
     Manifest build() throws IOException {
         try (NewPatches patches = new NewPatches(
-                before, changes.root(), scratch.resolveSibling(scratch.getFileName() + ".patches"), target.threads())) {
+                before, changes, scratch.resolveSibling(scratch.getFileName() + ".patches"), target.threads())) {
             return store(patches.split(changes.files(), target.makesPatches()), patches);
         } catch (CorruptSnapshotException | FileNotFoundException | EOFException e) {
             if (!target.compacts()) {

@@ -157,8 +157,18 @@ public final class SnapshotReader {
         return blocks;
     }
 
+    /** Reads parts that fit into the caller's buffer, and keeps none of their groups. */
+    void readInto(List<FilePart> parts, byte[] buffer, PartSink sink) throws IOException {
+        fetch(parts, buffer, 0, false);
+        pass(parts, buffer, sink);
+    }
+
     private void deliver(List<FilePart> batch, byte[] bytes, PartSink sink) throws IOException {
         fetch(batch, bytes, KEPT_OF_FILES, false);
+        pass(batch, bytes, sink);
+    }
+
+    private static void pass(List<FilePart> batch, byte[] bytes, PartSink sink) throws IOException {
         int offset = 0;
         for (FilePart part : batch) {
             sink.accept(part, bytes, offset);

@@ -408,6 +408,36 @@ class DatabaseHistoryTest {
                 answers.expectMessageClass(HistoryReply.Located.class).source().limit());
     }
 
+    private World locatingNowOnABusyWriter() {
+        World world = running();
+        world.say(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.of(Duration.ofSeconds(5))));
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        world.generation.expectMessage(GenerationCommand.Checkpoint.INSTANCE);
+        return world;
+    }
+
+    @Test
+    void givenALongRecovery_whenNowIsLocated_thenThePositionIsConfirmedAfterACheckpoint() {
+        World world = locatingNowOnABusyWriter();
+
+        world.say(new GenerationEvent.Checkpointed(2));
+
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
+        archive(END);
+        answers.expectMessageClass(HistoryReply.Located.class);
+    }
+
+    @Test
+    void givenAWriterThatMakesNoCheckpoint_thenNowIsLocatedWithoutOne() {
+        World world = locatingNowOnABusyWriter();
+
+        world.timePasses(Duration.ofSeconds(1));
+
+        world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.of(walAt(END)));
+        archive(END);
+        answers.expectMessageClass(HistoryReply.Located.class);
+    }
+
     @Test
     void givenACallerThatWaitsForTheArchive_whenTheActorStops_thenItIsToldToTryAgain() {
         World world = running();

@@ -137,6 +137,7 @@ final class KeptDirectories {
         delete(expired);
     }
 
+    /** Returns the length of all kept files, which may take less space. */
     synchronized long bytes() {
         return bytes;
     }

@@ -161,7 +161,8 @@ public class GenerationMessagesTest {
                                 Map.of("old", "keeps too much"))),
                 new GenerationEvent.Maintained(4),
                 new GenerationEvent.Checkpointed(4),
-                new GenerationEvent.Load(4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
+                new GenerationEvent.Load(
+                        4, Duration.ofMillis(12), 1L << 33, 3, 4, true, Optional.of(Duration.ofMillis(1500))),
                 new GenerationEvent.Figures(
                         4, 5, 6, 7, 8, 9, END, Optional.of(Duration.ofNanos(1_234_567)), 10, 11, Duration.ofMillis(12)),
                 new GenerationEvent.Logins(

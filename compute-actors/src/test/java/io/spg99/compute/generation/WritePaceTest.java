@@ -54,6 +54,15 @@ class WritePaceTest {
     }
 
     @Test
+    void givenWalThatTakesHalfASecond_thenItGetsACheckpointFarBelowTheBound() {
+        ReplayCost scattered = new ReplayCost(0.3, 0.2 / MIB);
+
+        assertTrue(pace(new ReplayLag(scattered, 0, 3 * MIB)).needsCheckpoint());
+        assertFalse(pace(new ReplayLag(scattered, 0, 2 * MIB)).needsCheckpoint());
+        assertFalse(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 3 * MIB)).needsCheckpoint());
+    }
+
+    @Test
     void givenALargeProfile_whenScatteredUpdatesFollowALoad_thenTheEstimateNoticesThemBeforeItsOwnCheckpoint() {
         PaceSimulation simulation = new PaceSimulation(random, 0.5, 128 * MIB, LAG_BOUND);
         simulation.run(new Work(50 * MIB, 100 * MIB, true), PERIOD);

@@ -256,12 +256,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     /** @param late a snapshot that is still in the queue now waits for those of other timelines */
     private Behavior<Message> serveSeals(boolean late) {
-        Optional<RedoJob> job = seals.next(replayCost, latest.map(this::snapshotEnd).orElse(Lsn.ZERO), triedUpTo);
+        Optional<RedoJob> job =
+                seals.next(replayCost, latest.map(this::snapshotEnd).orElse(Lsn.ZERO), triedUpTo);
         boolean canAdvance = latest.isPresent()
                 && forgetting.isEmpty()
                 && isAdvancing()
-                && working.map(work -> !late || work.watch().hasBegun())
-                        .orElseGet(workers.forLong()::hasIdleWorker);
+                && working.map(work -> !late || work.watch().hasBegun()).orElseGet(workers.forLong()::hasIdleWorker);
         if (job.isEmpty() || !canAdvance) {
             seals.releaseAll();
             return this;
@@ -328,7 +328,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         PageserverCommand.Advance next = latest.get();
         boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
-        RedoJob job = new RedoJob(next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait, next.over());
+        RedoJob job = new RedoJob(
+                next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait, next.over());
         long wal = job.end().minus(Lsn.min(job.end(), snapshotEnd(next)));
         start(job, workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot()));
         return this;

@@ -30,8 +30,8 @@ public record SnapshotForSeal(
         Optional<RedoJob> job = cut.flatMap(end -> uploader.lastArchived(
                         request.source().timeline())
                 .filter(last -> !last.end().isBefore(end))
-                .map(last ->
-                        new RedoJob(request.source(), request.image(), last.history().upTo(end), end, last.sources())));
+                .map(last -> new RedoJob(
+                        request.source(), request.image(), last.history().upTo(end), end, last.sources())));
         if (job.isPresent()) {
             Blocking.await(AskPattern.<PageserverCommand, Done>ask(
                             pageserver, replyTo -> new Pageserver.CatchUp(job.get(), replyTo), limit, scheduler)

@@ -28,8 +28,8 @@ final class WaitingSeals {
      * @param triedUpTo no checkpoint lies between that snapshot and this position
      */
     Optional<RedoJob> next(ReplayCost cost, Lsn snapshot, Lsn triedUpTo) {
-        release(end -> !end.isAfter(Lsn.max(snapshot, triedUpTo))
-                || cost.secondsForWal(end.minus(snapshot)) < LEAST_SECONDS);
+        release(end ->
+                !end.isAfter(Lsn.max(snapshot, triedUpTo)) || cost.secondsForWal(end.minus(snapshot)) < LEAST_SECONDS);
         return waiting.stream().map(Pageserver.CatchUp::job).min(Comparator.comparing(RedoJob::end));
     }
 

@@ -57,7 +57,8 @@ final class DamageRun implements AutoCloseable {
     private final TestTimelines timelines = TestTimelines.inTestData();
     private final ObjectStore bucket = timelines.objects;
     private final WalUploader uploader = new WalUploader(bucket, timelines.pageserver, () -> true);
-    private final RedoWorker worker = timelines.redoWorker(bucket).withPatches(() -> true).keepingFiles(1L << 30);
+    private final RedoWorker worker =
+            timelines.redoWorker(bucket).withPatches(() -> true).keepingFiles(1L << 30);
     private final FirstBlocks blocks = new FirstBlocks(timelines.images.files(timelines.images.key()));
     private final List<ModelDatabase> databases = new ArrayList<>();
     private final Set<ModelDatabase> unrepaired = new HashSet<>();

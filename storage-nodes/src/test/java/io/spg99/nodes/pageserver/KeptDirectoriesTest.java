@@ -47,8 +47,7 @@ class KeptDirectoriesTest {
     }
 
     private static Manifest snapshot(int timeline, long madeAt) {
-        SnapshotFile file = new SnapshotFile(
-                TABLE.path(), BYTES, List.of(new SnapshotFile.Run(0, BLOCKS, 0, 0)));
+        SnapshotFile file = new SnapshotFile(TABLE.path(), BYTES, List.of(new SnapshotFile.Run(0, BLOCKS, 0, 0)));
         Layer layer = new Layer("000000000001-0000000000000001", BLOCKS, BYTES);
         Lsn end = new Lsn(0x1000000);
         TimelineId id = new TimelineId("%032x".formatted(timeline));

@@ -62,7 +62,17 @@ class WaitingSealsTest {
             Lsn end = Blocking.await(run.reaches());
             return new Result(
                     Optional.of(new Manifest(
-                            job.base().timeline(), 7, 4 << 20, "image", 1, end, end, 0, List.of(), List.of(), List.of())),
+                            job.base().timeline(),
+                            7,
+                            4 << 20,
+                            "image",
+                            1,
+                            end,
+                            end,
+                            0,
+                            List.of(),
+                            List.of(),
+                            List.of())),
                     0);
         }
 
@@ -96,7 +106,14 @@ class WaitingSealsTest {
     private void write(int timeline, long wal) {
         RedoJob job = job(timeline, wal);
         pageserver.tell(new PageserverCommand.Advance(
-                job.base(), job.image(), job.history(), job.end(), List.of(), false, false, KIT.system().ignoreRef()));
+                job.base(),
+                job.image(),
+                job.history(),
+                job.end(),
+                List.of(),
+                false,
+                false,
+                KIT.system().ignoreRef()));
     }
 
     private void ask(int timeline, long wal) {

@@ -39,9 +39,10 @@ public final class FreshCheckpoints {
 
     /** Calls {@code then} after the checkpoint, after the limit, or at once if none is needed. */
     public void before(Existing database, Moment moment, Consumer<Existing> then) {
-        boolean needed = moment.equals(Moment.NOW) && storage.recovery(database)
-                .filter(time -> time.compareTo(LEAST_RECOVERY) >= 0)
-                .isPresent();
+        boolean needed = moment.equals(Moment.NOW)
+                && storage.recovery(database)
+                        .filter(time -> time.compareTo(LEAST_RECOVERY) >= 0)
+                        .isPresent();
         if (!needed || callers.size() >= MOST_CALLERS) {
             then.accept(database);
             return;

@@ -18,8 +18,8 @@ record ReplayLag(ReplayCost cost, long beforeCheckpoint, long afterCheckpoint) {
         return cost.of(beforeCheckpoint + afterCheckpoint);
     }
 
-    /** Returns that time without its fixed part. */
+    /** Returns the part of that time which depends on the WAL, at the cost for which a writer is slowed. */
     double secondsForWal() {
-        return cost.secondsForWal(beforeCheckpoint + afterCheckpoint);
+        return cost.cautious().secondsForWal(beforeCheckpoint + afterCheckpoint);
     }
 }

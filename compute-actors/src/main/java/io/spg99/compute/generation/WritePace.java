@@ -13,26 +13,17 @@ import java.time.Duration;
  * @param timeBound the estimated time of a recovery beyond which all transactions are slowed
  * @param lagBound  the bytes up to the last checkpoint beyond which large transactions are slowed
  * @param heldSamples for how many more samples a writer that has outrun the Pageserver keeps a rate
- * @param samplesWithoutCheckpoint how many samples in a row have found much WAL after the same checkpoint
  */
-record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSamples, int samplesWithoutCheckpoint) {
+record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSamples) {
 
     /** WAL that takes this part of the time bound is worth a checkpoint and a snapshot. */
     private static final double WORTH_A_SNAPSHOT = 1.0 / 3;
 
     /**
-     * This much WAL gets a checkpoint after a few samples even if it seems cheap. Only a snapshot shows that it is of a
-     * dearer kind, and a large profile would write minutes of such WAL before its own checkpoint.
+     * This much WAL gets a checkpoint even if it seems cheap. Only a snapshot shows that it is of a dearer kind, and a
+     * large profile would write minutes of such WAL before its own checkpoint.
      */
-    private static final long MUCH_WAL = 8 << 20;
-
-    /** WAL that takes this long to replay gets a checkpoint far below the bound, so that a crash or a branch is short. */
-    private static final double DEAR_SECONDS = 0.5;
-
-    /** Less WAL does not, because the Pageserver makes no snapshot of it. */
-    private static final long LEAST_DEAR_WAL = 2 << 20;
-
-    private static final int MOST_SAMPLES_WITHOUT_CHECKPOINT = 5;
+    private static final long MUCH_WAL = 4 << 20;
 
     /** At this multiple of the time bound, a writer has the Pageserver's speed. */
     private static final double EVEN = 1.25;
@@ -55,11 +46,11 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     /** Each second, the lag bound allows at least this part of itself, however slow the Pageserver seems. */
     private static final int LEAST_RATE_PARTS = 128;
 
-    /** The Pageserver pauses for about this long before each snapshot. */
+    /** About this much time passes between two snapshots, until the next checkpoint is reported. */
     private static final double BETWEEN_SNAPSHOTS_SECONDS = 2;
 
     static WritePace of(Duration timeBound, long lagBound) {
-        return new WritePace(timeBound, lagBound, ReplayLag.NONE, 0, 0);
+        return new WritePace(timeBound, lagBound, ReplayLag.NONE, 0);
     }
 
     /** Returns the state after a sample. */
@@ -68,8 +59,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
         boolean outruns =
                 heldSamples > 0 ? isWorthASnapshot(sampled.secondsForWal()) : multipleOfBound(sampled) >= EVEN;
         int held = outruns ? SAMPLES_BEFORE_RELEASE : Math.max(0, heldSamples - 1);
-        boolean grows = sampled.afterCheckpoint() >= Math.max(MUCH_WAL, lag.afterCheckpoint());
-        return new WritePace(timeBound, lagBound, sampled, held, grows ? samplesWithoutCheckpoint + 1 : 0);
+        return new WritePace(timeBound, lagBound, sampled, held);
     }
 
     /** Returns the rate for all transactions together. It has no limit at the time bound, and then falls. */
@@ -81,7 +71,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
         }
         double share = (CEILING - multiple) / (CEILING - EVEN) * (holding ? 1 : (EVEN - 1) / (multiple - 1));
         double least = Math.clamp(BACKLOG_SHARE * multiple / LONG_BACKLOG, LEAST_SHARE, BACKLOG_SHARE);
-        return (long) Math.ceil(Math.max(least, share) / lag.cost().secondsPerByte());
+        return (long) Math.ceil(Math.max(least, share) / lag.cost().cautiousPerByte());
     }
 
     /** Returns the rate for large transactions, which get only what the small ones leave of it. */
@@ -90,7 +80,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
         if (!isBeyondLagBound()) {
             return forAll;
         }
-        ReplayCost cost = lag.cost();
+        ReplayCost cost = lag.cost().cautious();
         long bytes = lag.beforeCheckpoint();
         double speed = lagBound / (BETWEEN_SNAPSHOTS_SECONDS + cost.fixedSeconds() + cost.secondsForWal(lagBound));
         double share = Math.max(BACKLOG_SHARE, (2.0 * lagBound - bytes) / (bytes - lagBound));
@@ -104,10 +94,8 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
 
     /** No snapshot can contain the WAL after the last checkpoint, so slowing the writer would not shorten its replay. */
     boolean needsCheckpoint() {
-        double seconds = lag.cost().secondsForWal(lag.afterCheckpoint());
-        return isWorthASnapshot(seconds)
-                || (timeBound.isPositive() && seconds >= DEAR_SECONDS && lag.afterCheckpoint() >= LEAST_DEAR_WAL)
-                || (timeBound.isPositive() && samplesWithoutCheckpoint >= MOST_SAMPLES_WITHOUT_CHECKPOINT);
+        return isWorthASnapshot(lag.cost().secondsForWal(lag.afterCheckpoint()))
+                || (timeBound.isPositive() && lag.afterCheckpoint() >= MUCH_WAL);
     }
 
     /** Dear WAL needs a snapshot before its size makes one due. */
@@ -122,9 +110,8 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     /** Slower writes do not lower the fixed cost, so that alone never reaches the bound. */
     private double multipleOfBound(ReplayLag of) {
         double bound = boundSeconds();
-        return timeBound.isPositive()
-                ? (Math.min(of.cost().fixedSeconds(), bound / 2) + of.secondsForWal()) / bound
-                : 0;
+        double forWal = of.secondsForWal();
+        return timeBound.isPositive() ? (Math.min(of.cost().fixedSeconds(), bound / 2) + forWal) / bound : 0;
     }
 
     private double boundSeconds() {

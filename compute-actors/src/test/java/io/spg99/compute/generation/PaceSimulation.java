@@ -121,9 +121,9 @@ final class PaceSimulation {
     }
 
     private void advance() {
-        boolean wanted = pace.needsSnapshot() || end.bytes() - triedUpTo >= WAL_FOR_SNAPSHOT;
-        if (wanted && target.isEmpty() && dueAt.isEmpty()) {
-            dueAt = Optional.of(steps * STEP + DELAY);
+        boolean enough = end.bytes() - triedUpTo >= WAL_FOR_SNAPSHOT;
+        if (target.isEmpty() && (enough || (pace.needsSnapshot() && dueAt.isEmpty()))) {
+            dueAt = Optional.of(steps * STEP + (enough ? 0 : DELAY));
         }
         if (!frozen) {
             report(target.isPresent() ? cost.during(triedUpTo - snapshot.bytes(), duration(worked)) : cost);

@@ -54,12 +54,21 @@ class WritePaceTest {
     }
 
     @Test
-    void givenWalThatTakesHalfASecond_thenItGetsACheckpointFarBelowTheBound() {
-        ReplayCost scattered = new ReplayCost(0.3, 0.2 / MIB);
-
-        assertTrue(pace(new ReplayLag(scattered, 0, 3 * MIB)).needsCheckpoint());
-        assertFalse(pace(new ReplayLag(scattered, 0, 2 * MIB)).needsCheckpoint());
+    void givenFourMegabytesAfterTheLastCheckpoint_thenTheyGetOneHoweverCheapTheySeem() {
+        assertTrue(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 4 * MIB)).needsCheckpoint());
         assertFalse(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 3 * MIB)).needsCheckpoint());
+    }
+
+    /** A tenth of a CPU replays half a MiB of scattered updates in a second, and small transactions write up to two. */
+    @Test
+    void givenASlowPageserverThatHasMeasuredNothing_thenTheEstimateStaysBelowTwiceTheBound() {
+        for (int round = 0; round < ROUNDS; round++) {
+            Work work = new Work(between(1, 2) * MIB, between(0.45, 0.9) * MIB, false);
+
+            Seen seen = simulation(LAG_BOUND).run(work, PERIOD);
+
+            assertTrue(seen.estimate() < 2 * BOUND && seen.slowedPart() > 0, describe(round, work, seen));
+        }
     }
 
     @Test

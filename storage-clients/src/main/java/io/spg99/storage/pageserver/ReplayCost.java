@@ -8,8 +8,10 @@ import java.time.Duration;
  *
  * @param fixedSeconds   the part that does not depend on the WAL, such as the start of a server
  * @param secondsPerByte always above zero
+ * @param lateSeconds    by how much a running snapshot has exceeded its estimate
+ * @param cautiousPerByte the cost for which a writer is slowed. It is higher while a snapshot is late
  */
-public record ReplayCost(double fixedSeconds, double secondsPerByte) {
+public record ReplayCost(double fixedSeconds, double secondsPerByte, double lateSeconds, double cautiousPerByte) {
 
     /** Applies until a snapshot has been measured. */
     public static final ReplayCost ASSUMED = new ReplayCost(0.5, 1.0 / (32 << 20));
@@ -25,6 +27,19 @@ public record ReplayCost(double fixedSeconds, double secondsPerByte) {
 
     private static final double LEAST_SECONDS = 0.001;
 
+    /** A snapshot that takes twice its estimate and this much more has another kind of WAL, or a slower Pageserver. */
+    private static final Duration FAR_LONGER = Duration.ofSeconds(1);
+
+    /** The cost of such a snapshot is not known before it ends, and a writer could be far beyond its bound by then. */
+    private static final int CAUTION = 5;
+
+    /** A snapshot with more WAL is one of a load, whose time varies but never grows a hundredfold. */
+    private static final long MUCH_WAL = 32 << 20;
+
+    public ReplayCost(double fixedSeconds, double secondsPerByte) {
+        this(fixedSeconds, secondsPerByte, 0, secondsPerByte);
+    }
+
     /** Returns the cost after a snapshot of that many bytes of WAL has taken that time. */
     public ReplayCost after(long wal, Duration took) {
         double seconds = Math.max(LEAST_SECONDS, took.toNanos() / 1e9);
@@ -38,14 +53,35 @@ public record ReplayCost(double fixedSeconds, double secondsPerByte) {
         return new ReplayCost(fixed, Math.max(measured, Math.sqrt(measured * secondsPerByte)));
     }
 
-    /** Returns the cost while a snapshot is unfinished. The snapshot counts once it has taken longer than estimated. */
+    /** Returns the cost while a snapshot is unfinished. Only its end shows how much of a delay is due to its WAL. */
     public ReplayCost during(long wal, Duration soFar) {
-        return wal >= LITTLE_WAL && soFar.compareTo(of(wal)) > 0 ? after(wal, soFar) : this;
+        if (wal < LITTLE_WAL || soFar.compareTo(of(wal)) <= 0) {
+            return this;
+        }
+        double least = after(wal, soFar).secondsPerByte;
+        boolean unknown =
+                wal <= MUCH_WAL && soFar.compareTo(of(wal).multipliedBy(2).plus(FAR_LONGER)) > 0;
+        double late = soFar.minus(of(wal)).toNanos() / 1e9;
+        return new ReplayCost(fixedSeconds, secondsPerByte, late, unknown ? CAUTION * least : least);
     }
 
     /** Returns the time that a replay of that many bytes of WAL takes. */
     public Duration of(long wal) {
-        return Duration.ofMillis(Math.round((fixedSeconds + secondsForWal(wal)) * 1e3));
+        return Duration.ofMillis(Math.round((fixedSeconds + lateSeconds + secondsForWal(wal)) * 1e3));
+    }
+
+    /**
+     * Returns the cost for a writer whose present work no snapshot has measured. A low cost needs no caution, because
+     * the first snapshot is then late within seconds.
+     */
+    public ReplayCost outdated() {
+        double cautious = secondsPerByte > ASSUMED.secondsPerByte ? CAUTION * secondsPerByte : secondsPerByte;
+        return new ReplayCost(fixedSeconds, secondsPerByte, lateSeconds, Math.max(cautiousPerByte, cautious));
+    }
+
+    /** Returns the cost for which a writer is slowed. */
+    public ReplayCost cautious() {
+        return new ReplayCost(fixedSeconds, cautiousPerByte);
     }
 
     /** Returns the part of that time which a newer snapshot would save. */

@@ -45,9 +45,18 @@ class ReplayCostTest {
     }
 
     @Test
+    void givenAnOutdatedCost_thenAWriterIsSlowedEarlierOnlyIfItIsHigh_andTheEstimateStays() {
+        assertEquals(SCATTERED.of(8 * MIB), SCATTERED.outdated().of(8 * MIB));
+        assertEquals(5 * SCATTERED.secondsPerByte(), SCATTERED.outdated().cautiousPerByte(), 1e-12);
+        assertEquals(ReplayCost.ASSUMED, ReplayCost.ASSUMED.outdated());
+    }
+
+    @Test
     void givenAnUnfinishedSnapshot_thenItCountsOnlyOnceItIsLate() {
         assertEquals(SCATTERED, SCATTERED.during(8 * MIB, Duration.ofSeconds(8)));
-        assertEquals(SCATTERED, LOAD.during(8 * MIB, Duration.ofMillis(8500)));
+        ReplayCost late = LOAD.during(8 * MIB, Duration.ofMillis(8500));
+        assertEquals(8500, (double) late.of(8 * MIB).toMillis(), 1);
+        assertEquals(5 * SCATTERED.secondsPerByte(), late.cautiousPerByte(), 1e-12);
         assertEquals(LOAD, LOAD.during(1000, Duration.ofSeconds(60)));
     }
 }

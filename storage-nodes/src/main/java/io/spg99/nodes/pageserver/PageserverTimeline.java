@@ -30,8 +30,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <pre>
  * state     on                                    does, then
  * resting   Advance, over                         waits a little: a start may be going on there   -> due
- *           Advance, enough WAL since the last    as well                                         -> due
- *           Advance, the same as before           as well; says which snapshot is the newest      -> due
+ *           Advance, enough WAL since the last    does not wait                                   -> due
+ *           Advance, the same as before           waits a little; names the newest snapshot       -> due
  *           Advance, less than that               waits for the snapshot's age                    -> due
  *           Forget                                answers, stops
  * due       the time has come                     a worker makes the snapshot                     -> working
@@ -91,10 +91,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** A writer of an earlier release hears of progress once it is ahead of it by this many times the WAL of one snapshot. */
     private static final int FAR_AHEAD = 8;
 
-    private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
+    /** A writer that has had no snapshot for this long may have begun other work. */
+    private static final Duration COST_LIFETIME = Duration.ofMinutes(2);
 
-    /** If the usual WAL of a snapshot takes this long to replay, any delay makes a crash or a branch much longer. */
-    private static final double DEAR_SECONDS = 0.75;
+    private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
 
     private final TimelineId timeline;
     private final PageserverSettings settings;
@@ -141,6 +141,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     private Optional<Working> working = Optional.empty();
 
     private ReplayCost replayCost = ReplayCost.ASSUMED;
+
+    /** Until then, {@link #replayCost} describes the work of the running writer. */
+    private Instant costCurrentUntil = Instant.EPOCH;
 
     /** The last worker has failed, so a running one is no sign of progress. */
     private boolean failing;
@@ -282,8 +285,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         ReplayCost cost = working.map(work -> replayCost.during(
                         work.upTo().minus(work.from()), work.watch().worked()))
                 .orElse(replayCost);
+        ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
         latest.filter(advance -> advance.snapshot().isPresent())
-                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, cost)));
+                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, told)));
     }
 
     /**
@@ -303,8 +307,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         boolean enough = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= gap;
         Instant now = clock.instant();
         boolean soon = required || enough;
-        boolean dear = enough && !next.over() && replayCost.secondsForWal(gap) >= DEAR_SECONDS;
-        Duration delay = dear ? Duration.ZERO : settings.delay();
+        // A writer that goes on writing is not starting, and a delay would only lengthen its recovery.
+        Duration delay = enough && !next.over() && !anew ? Duration.ZERO : settings.delay();
         schedule(
                 next.booting()
                         ? now.plus(settings.bootLimit())
@@ -419,6 +423,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (reached.isPresent()) {
             replayCost = replayCost.after(
                     reached.get().minus(work.from()), work.watch().worked());
+            boolean ended = latest.filter(PageserverCommand.Advance::over).isPresent();
+            costCurrentUntil = ended ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
         }
         failing = false;
         working = Optional.empty();

@@ -298,7 +298,7 @@ class PageserverTest {
         maker.next();
         Awaitility.await("a higher cost")
                 .until(() -> progress()
-                        .filter(cost -> cost.secondsPerByte() > ReplayCost.ASSUMED.secondsPerByte())
+                        .filter(cost -> cost.cautiousPerByte() > ReplayCost.ASSUMED.secondsPerByte())
                         .isPresent());
 
         maker.frozen = true;

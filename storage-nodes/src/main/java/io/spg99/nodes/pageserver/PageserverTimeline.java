@@ -96,6 +96,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
 
+    /**
+     * A worker also fetches and archives the WAL after the last checkpoint. If there is much of it, this many bytes count as
+     * one that is replayed. Otherwise the start of a load would make a little WAL before it seem very slow to replay.
+     */
+    private static final int FETCHED_PER_REPLAYED = 4;
+
     private final TimelineId timeline;
     private final PageserverSettings settings;
     private final SnapshotMaker maker;
@@ -421,8 +427,11 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         Working work = working.orElseThrow();
         Optional<Lsn> reached = done.result().newest().map(Manifest::end).filter(end -> end.isAfter(work.from()));
         if (reached.isPresent()) {
+            long replayed = reached.get().minus(work.from());
+            long fetched = work.upTo().minus(work.from());
             replayCost = replayCost.after(
-                    reached.get().minus(work.from()), work.watch().worked());
+                    Math.max(replayed, fetched / FETCHED_PER_REPLAYED),
+                    work.watch().worked());
             boolean ended = latest.filter(PageserverCommand.Advance::over).isPresent();
             costCurrentUntil = ended ? Instant.EPOCH : clock.instant().plus(COST_LIFETIME);
         }

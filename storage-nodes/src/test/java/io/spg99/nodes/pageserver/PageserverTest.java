@@ -288,6 +288,18 @@ class PageserverTest {
     }
 
     @Test
+    void givenMuchWalAfterTheCheckpoint_thenTheTimeIsNotChargedToTheLittleBeforeIt() {
+        maker.newest = Optional.of(BASE.end().plus(2 << 20));
+
+        report(pageserver, BASE, BASE.end(), 1L << 50, true);
+
+        asker.expectMessageClass(PageserverReply.Snapshot.class);
+        ReplayCost cost =
+                asker.expectMessageClass(PageserverReply.Progress.class).cost();
+        assertTrue(cost.secondsPerByte() < ReplayCost.ASSUMED.secondsPerByte() / 100, cost::toString);
+    }
+
+    @Test
     void givenALateSnapshot_thenTheCostRises_andProgressEndsWhileItsServerIsFrozen() throws Exception {
         report(pageserver, BASE, BASE.end(), 1000, true);
         maker.next();

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Archives, seals and collects timelines for their Database actors, and finishes deletions by itself. It keeps nothing
- * but the work in progress. Each kind of work has threads of its own, so a branch never waits for a snapshot or a
- * collection, and archiving waits for none of them.
+ * but the work in progress. Each kind of work has threads of its own, so a branch never waits for a collection or for
+ * the snapshots of other timelines, and archiving waits for none of them.
  */
 public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 

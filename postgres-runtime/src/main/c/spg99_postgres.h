@@ -1186,6 +1186,12 @@ extern core_yyscan_t scanner_init(const char *text, core_yy_extra_type *state, c
 extern int core_yylex(core_YYSTYPE *value, int *location, core_yyscan_t scanner);
 extern void scanner_finish(core_yyscan_t scanner);
 
+/*** tcop/pquery.h ***/
+
+typedef struct PortalData *Portal;
+
+extern Portal ActivePortal;
+
 /*** tcop/utility.h, tcop/cmdtag.h, nodes/params.h ***/
 
 ENUM_TYPE(ProcessUtilityContext);

@@ -10,7 +10,8 @@
  * the report's lines. A timer of CPU time looks whether it must, so an idle session is never woken.
  *
  * The pace (pace.c) is a second rate. Only a large transaction waits for it during a statement. The other waits for it
- * come after the commit, where the process holds no locks, and no timeout can turn the wait into an error.
+ * come after the commit, where the process holds no locks. A cancel or a timeout then fails only a procedure that has
+ * committed and goes on.
  */
 #include <errno.h>
 #include <signal.h>
@@ -271,7 +272,7 @@ wait_before_commit(XactEvent event, void *argument)
         wait_after_commit = WaitEventExtensionNew(PACE_EVENT);
 }
 
-/* The transaction is visible and its locks are free. A cancel only ends the wait. */
+/* The transaction is visible and its locks are free. */
 static void
 wait_after_locks(ResourceReleasePhase phase, bool committed, bool top_level, void *argument)
 {
@@ -281,8 +282,12 @@ wait_after_locks(ResourceReleasePhase phase, bool committed, bool top_level, voi
     if (event == 0 || phase != RESOURCE_RELEASE_AFTER_LOCKS || !top_level)
         return;
     wait_after_commit = 0;
-    if (committed)
-        wait_for(remaining_after_commit_ns, event, &counters->paced_ns, &pace->waited_ns);
+    if (!committed)
+        return;
+    wait_for(remaining_after_commit_ns, event, &counters->paced_ns, &pace->waited_ns);
+    /* The statement has ended. Logging its duration would act on a cancel, and report a commit as failed. */
+    if (ActivePortal == NULL)
+        QueryCancelPending = false;
 }
 
 void

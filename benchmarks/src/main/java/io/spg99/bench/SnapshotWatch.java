@@ -37,8 +37,6 @@ final class SnapshotWatch implements AutoCloseable {
     /** A snapshot that is due begins sooner than this. */
     private static final Duration IDLE = Duration.ofSeconds(3);
 
-    private static final String PADDING = "SELECT count(pg_logical_emit_message(true, 'padding', repeat('x', %d)))";
-
     private record Positions(Lsn wal, Lsn snapshot) {}
 
     private final DevProcess dev;
@@ -114,7 +112,7 @@ final class SnapshotWatch implements AutoCloseable {
         until(() -> {
             boolean caughtUp = end.minus(last.snapshot()) < lag;
             if (!caughtUp && lastLook - lastBusy > IDLE.toNanos()) {
-                WriterAgent.ofDemo(dev).number(PADDING.formatted(lag));
+                WriterAgent.ofDemo(dev).number("SELECT count(pg_logical_emit_message(true, 'padding', repeat('x', %d)))".formatted(lag));
                 lastBusy = System.nanoTime();
             }
             return caughtUp;

@@ -74,6 +74,9 @@ public final class SettingsFile {
 
     private static final String COMPUTE_PORTS = "spg99.compute.ports";
 
+    /** A number without a unit means milliseconds, and such a bound would slow every writer. */
+    private static final String RECOVERY_BOUND = "spg99.compute.recovery-bound";
+
     private static final String ACTIONS = "spg99.lifecycle.lifecycle-actions";
 
     /** What only options can say where there are any. */
@@ -224,6 +227,15 @@ public final class SettingsFile {
                 .ifPresent(kind -> {
                     throw wrong(file, value.origin(), path, "must be " + kind.words() + ": " + value.unwrapped());
                 });
+        if (path.equals(RECOVERY_BOUND)
+                && !settings.getDuration(path).isZero()
+                && settings.getDuration(path).toSeconds() < 1) {
+            throw wrong(
+                    file,
+                    value.origin(),
+                    path,
+                    "must be 0, or at least 1s and have a unit, as in 30s: " + value.unwrapped());
+        }
         CapacitySettings.mistake(settings, path).ifPresent(why -> {
             throw wrong(file, value.origin(), path, why);
         });

@@ -92,6 +92,8 @@ class SettingsFileTest {
                 "spg99.gateway.login-timeuot is not a setting",
                 "spg99.gateway.login-timeout?");
         assertRefused("spg99.gateway.login-timeout = soon", "line 1", "must be a duration", "soon");
+        assertRefused("spg99.compute.recovery-bound = 30", "line 1", "at least 1s and have a unit");
+        assertRefused("spg99.compute.recovery-bound = -5s", "line 1", "at least 1s");
         assertRefused("spg99.safekeeper.max-wal = much", "line 1", "must be a size", "much");
         assertRefused("spg99.gateway.pool.size = many", "line 1", "must be a number", "many");
         assertRefused("spg99.lifecycle.keep-deleted = 1M", "keep-deleted", "'1 month' or '1 minute'");

@@ -20,7 +20,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     private static final double WORTH_A_SNAPSHOT = 1.0 / 3;
 
     /**
-     * This much WAL gets a checkpoint even if it seems cheap. Only a snapshot shows that it is of a dearer kind, and a
+     * This much WAL gets a checkpoint even if it seems cheap. Only a snapshot shows that it is slower to replay, and a
      * large profile would write minutes of such WAL before its own checkpoint.
      */
     private static final long MUCH_WAL = 4 << 20;
@@ -98,7 +98,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
                 || (timeBound.isPositive() && lag.afterCheckpoint() >= MUCH_WAL);
     }
 
-    /** Dear WAL needs a snapshot before its size makes one due. */
+    /** WAL that is slow to replay needs a snapshot before its size makes one due. */
     boolean needsSnapshot() {
         return lag.beforeCheckpoint() > 0 && isWorthASnapshot(lag.secondsForWal());
     }

@@ -65,7 +65,7 @@ class LoginSyncTest {
 
     @BeforeEach
     void startFirstGeneration() throws Exception {
-        start(2);
+        start(2, database.node());
     }
 
     @AfterEach

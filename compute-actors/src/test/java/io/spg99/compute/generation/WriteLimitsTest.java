@@ -349,6 +349,8 @@ class WriteLimitsTest {
             run(small, "CREATE TABLE t AS SELECT '' AS body");
             run(small, "CREATE TABLE dead WITH (autovacuum_enabled = off) AS SELECT generate_series(1, 200000)");
             run(small, "DELETE FROM dead");
+            // Each line of the log checks for a cancel.
+            run(small, "SET log_min_duration_statement = 0");
             String pid = ask(small, "SELECT pg_backend_pid()");
             await(() -> {
                 progress.run();

@@ -42,7 +42,7 @@ class WritePaceTest {
     }
 
     @Test
-    void givenDearWalAfterTheLastCheckpoint_thenACheckpointAndASnapshotComeBeforeAnySlowdown() {
+    void givenCostlyWalAfterTheLastCheckpoint_thenACheckpointAndASnapshotComeBeforeAnySlowdown() {
         WritePace before = pace(new ReplayLag(new ReplayCost(0, 1.0 / MIB), 0, 11 * MIB));
         assertTrue(before.needsCheckpoint());
         assertFalse(before.needsSnapshot());

@@ -49,7 +49,7 @@ public record ReplayCost(double fixedSeconds, double secondsPerByte, double late
         }
         double fixed = Math.min(fixedSeconds, MOST_FIXED_PART * seconds);
         double measured = (seconds - fixed) / wal;
-        // The cost rises at once and falls in steps, so one cheap snapshot among dear ones does not release a writer.
+        // The cost rises at once and falls in steps, so one cheap snapshot among costly ones does not release a writer.
         return new ReplayCost(fixed, Math.max(measured, Math.sqrt(measured * secondsPerByte)));
     }
 

@@ -265,6 +265,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     /** @param late a snapshot that is still in the queue now waits for those of other timelines */
     private Behavior<Message> serveSeals(boolean late) {
+        working.map(Working::upTo).ifPresent(seals::releasePassed);
         Optional<RedoJob> job =
                 seals.next(replayCost, latest.map(this::snapshotEnd).orElse(Lsn.ZERO), triedUpTo);
         boolean canAdvance = latest.isPresent()

@@ -15,7 +15,7 @@ record RedoPools(RedoPool forShort, RedoPool forLong) {
         return new RedoPools(new RedoPool(workersEach), new RedoPool(workersEach));
     }
 
-    /** @param busy whether the writer goes on writing much, so that its WAL may be of a dearer kind than estimated */
+    /** @param busy whether the writer goes on writing much, so that its WAL may be slower to replay than estimated */
     RedoPool forReplay(double seconds, boolean busy) {
         return busy || seconds > SHORT_SECONDS ? forLong : forShort;
     }

@@ -15,6 +15,9 @@ final class WaitingSeals {
     /** A seal replays less than this by itself, because a snapshot has a fixed cost too. */
     private static final double LEAST_SECONDS = 0.5;
 
+    /** A busy writer makes a checkpoint after about this many bytes of WAL. */
+    private static final long BETWEEN_CHECKPOINTS = 8 << 20;
+
     private final List<Pageserver.CatchUp> waiting = new ArrayList<>();
 
     void add(Pageserver.CatchUp seal) {
@@ -31,6 +34,11 @@ final class WaitingSeals {
         release(end ->
                 !end.isAfter(Lsn.max(snapshot, triedUpTo)) || cost.secondsForWal(end.minus(snapshot)) < LEAST_SECONDS);
         return waiting.stream().map(Pageserver.CatchUp::job).min(Comparator.comparing(RedoJob::end));
+    }
+
+    /** Answers the seals whose cut a running snapshot will pass, because its WAL has later checkpoints. */
+    void releasePassed(Lsn runningUpTo) {
+        release(end -> runningUpTo.isAfter(end.plus(BETWEEN_CHECKPOINTS)));
     }
 
     void releaseAll() {

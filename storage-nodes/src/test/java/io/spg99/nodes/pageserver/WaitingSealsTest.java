@@ -175,6 +175,17 @@ class WaitingSealsTest {
     }
 
     @Test
+    void givenARunningSnapshotFarBeyondTheCut_thenTheSealDoesNotWait() throws Exception {
+        write(1, 2 * MUCH);
+        pageserver.tell(new Pageserver.CatchUp(job(1, 2 * MUCH), KIT.system().ignoreRef()));
+        nextRun();
+
+        ask(1, MUCH);
+
+        seal.expectMessage(Done.getInstance());
+    }
+
+    @Test
     void whenTheSnapshotFails_thenTheSealGoesOn() throws Exception {
         write(1, MUCH);
         ask(1, MUCH);

@@ -8,8 +8,8 @@ import java.time.Duration;
  *
  * @param fixedSeconds   the part that does not depend on the WAL, such as the start of a server
  * @param secondsPerByte always above zero
- * @param lateSeconds    by how much a running snapshot has exceeded its estimate
- * @param cautiousPerByte the cost for which a writer is slowed. It is higher while a snapshot is late
+ * @param lateSeconds    the delay of the running or the last snapshot that is not charged to its WAL
+ * @param cautiousPerByte the cost for which a writer is slowed. It is higher while the true cost is uncertain
  */
 public record ReplayCost(double fixedSeconds, double secondsPerByte, double lateSeconds, double cautiousPerByte) {
 
@@ -49,6 +49,10 @@ public record ReplayCost(double fixedSeconds, double secondsPerByte, double late
         }
         double fixed = Math.min(fixedSeconds, MOST_FIXED_PART * seconds);
         double measured = (seconds - fixed) / wal;
+        if (isFarLonger(wal, took)) {
+            // One snapshot cannot tell costlier WAL from a slower Pageserver, whose fixed cost has risen too.
+            return new ReplayCost(fixed, measured / 2, (seconds - fixed) / 2, measured);
+        }
         // The cost rises at once and falls in steps, so one cheap snapshot among costly ones does not release a writer.
         return new ReplayCost(fixed, Math.max(measured, Math.sqrt(measured * secondsPerByte)));
     }
@@ -58,11 +62,13 @@ public record ReplayCost(double fixedSeconds, double secondsPerByte, double late
         if (wal < LITTLE_WAL || soFar.compareTo(of(wal)) <= 0) {
             return this;
         }
-        double least = after(wal, soFar).secondsPerByte;
-        boolean unknown =
-                wal <= MUCH_WAL && soFar.compareTo(of(wal).multipliedBy(2).plus(FAR_LONGER)) > 0;
-        double late = soFar.minus(of(wal)).toNanos() / 1e9;
-        return new ReplayCost(fixedSeconds, secondsPerByte, late, unknown ? CAUTION * least : least);
+        double least = Math.max(cautiousPerByte, after(wal, soFar).cautiousPerByte);
+        double late = lateSeconds + soFar.minus(of(wal)).toNanos() / 1e9;
+        return new ReplayCost(fixedSeconds, secondsPerByte, late, isFarLonger(wal, soFar) ? CAUTION * least : least);
+    }
+
+    private boolean isFarLonger(long wal, Duration time) {
+        return wal <= MUCH_WAL && time.compareTo(of(wal).multipliedBy(2).plus(FAR_LONGER)) > 0;
     }
 
     /** Returns the time that a replay of that many bytes of WAL takes. */

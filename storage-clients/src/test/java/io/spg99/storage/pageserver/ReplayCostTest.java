@@ -23,7 +23,11 @@ class ReplayCostTest {
 
     @Test
     void givenALoad_whenOneScatteredSnapshotFollows_thenItsCostCountsAtOnce() {
-        assertEquals(SCATTERED, LOAD.after(8 * MIB, Duration.ofMillis(8500)));
+        ReplayCost first = LOAD.after(8 * MIB, Duration.ofMillis(8500));
+
+        assertEquals(SCATTERED, first.cautious());
+        assertEquals(SCATTERED.of(8 * MIB), first.of(8 * MIB));
+        assertEquals(SCATTERED, first.after(8 * MIB, Duration.ofMillis(8500)));
     }
 
     @Test

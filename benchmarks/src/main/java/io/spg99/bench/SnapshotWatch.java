@@ -112,7 +112,9 @@ final class SnapshotWatch implements AutoCloseable {
         until(() -> {
             boolean caughtUp = end.minus(last.snapshot()) < lag;
             if (!caughtUp && lastLook - lastBusy > IDLE.toNanos()) {
-                WriterAgent.ofDemo(dev).number("SELECT count(pg_logical_emit_message(true, 'padding', repeat('x', %d)))".formatted(lag));
+                WriterAgent.ofDemo(dev)
+                        .number("SELECT count(pg_logical_emit_message(true, 'padding', repeat('x', %d)))"
+                                .formatted(lag));
                 lastBusy = System.nanoTime();
             }
             return caughtUp;

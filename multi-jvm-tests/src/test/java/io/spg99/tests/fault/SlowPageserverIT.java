@@ -148,7 +148,6 @@ class SlowPageserverIT {
                 .until(() -> {
                     JsonNode record = database.describe();
                     estimates.accept(record.path("estimated_recovery_seconds").asDouble());
-                    System.out.println("SERIES " + System.nanoTime() / 100_000_000 % 10000 + " " + record.path("estimated_recovery_seconds") + " " + record.path("wal_lsn") + " " + record.path("snapshot_lsn") + " " + record.has("writes_slowed"));
                     if (record.has("writes_slowed")) {
                         snapshots.add(record.path("snapshot_lsn").asText());
                     }

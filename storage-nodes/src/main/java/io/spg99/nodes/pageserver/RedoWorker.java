@@ -276,7 +276,7 @@ public final class RedoWorker implements SnapshotMaker {
                 if (blocks.isPresent()) {
                     replay.readAhead(missing);
                 }
-                if (scattered) {
+                if (scattered || !lease.directory().isEmpty()) {
                     replay.discardLater();
                 }
                 times.ended("files");

@@ -259,6 +259,9 @@ class DatabasesBySqlIT {
         tenant.put("shop", "{\"sql_managed\": true}");
         assertEquals("1", tenant.query("shop.read", "TABLE item"));
         tenant.refused("42P04", "app", "ALTER DATABASE shop RENAME TO app");
+        tenant.refused("42P04", "shop", "ALTER DATABASE shop RENAME TO app");
+        String own = tenant.refused("0A000", "shop", "ALTER DATABASE shop RENAME TO store");
+        assertTrue(own.contains("Connect to another database"), own);
         tenant.execute("app", "ALTER DATABASE shop RENAME TO store");
         assertEquals("store", tenant.query("store", "SELECT current_database() FROM item"));
         assertEquals("store", tenant.query("store.read", "SELECT current_database() FROM item"));

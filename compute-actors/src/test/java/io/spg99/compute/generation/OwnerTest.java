@@ -152,7 +152,6 @@ class OwnerTest {
             assertTrue(perl.contains("library \"plperl.so\"") && perl.contains("operator must install"), perl);
             assertFalse(perl.contains("/"), perl);
             assertTrue(failure(owner, "DROP DATABASE app").contains("Connect to another database"));
-            assertTrue(failure(owner, "ALTER DATABASE app RENAME TO other").contains("Connect to another database"));
             assertTrue(failure(owner, "CREATE TABLE t () TABLESPACE fast").contains("--no-tablespaces"));
             assertTrue(
                     failure(owner, "ALTER DATABASE app SET max_connections = 9").contains("/scale"));

@@ -260,7 +260,7 @@ class OperationRulesTest {
             rename    | masked    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | ok            | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
             rename    | deleted   | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | NOT_FOUND     | FORBIDDEN     | NOT_FOUND     | FORBIDDEN  | FORBIDDEN   | NOT_FOUND
             rename    | spg99     | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | RESERVED_NAME | FORBIDDEN     | RESERVED_NAME | FORBIDDEN  | FORBIDDEN   | RESERVED_NAME
-            rename    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | NAME_TAKEN
+            rename    | template1 | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | NAME_TAKEN    | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
             delete    | parent    | ok            | ok            | ok            | NOT_FOUND     | FORBIDDEN     | FORBIDDEN     | FORBIDDEN  | FORBIDDEN   | FORBIDDEN
             delete    | protected | PROTECTED     | PROTECTED     | PROTECTED     | NOT_FOUND     | PROTECTED     | PROTECTED     | FORBIDDEN  | PROTECTED   | FORBIDDEN
             delete    | masked    | ok            | ok            | ok            | NOT_FOUND     | ok            | ok            | FORBIDDEN  | ok          | FORBIDDEN

@@ -33,9 +33,6 @@ final class KeptDirectories {
     /** Guarded by this. */
     private final Map<TimelineId, Lease> leases = new HashMap<>();
 
-    /** The sum of the leases' bytes. Guarded by this. */
-    private long bytes;
-
     /**
      * @param limit in bytes, for all timelines together
      * @param blocking deletes the directories that have expired
@@ -110,7 +107,6 @@ final class KeptDirectories {
                     .orElseGet(() -> new Lease(timeline, new KeptDirectory(directories.kept(timeline)), 0));
             last.ifPresent(this::remove);
             leases.put(timeline, next);
-            bytes += next.charged;
         }
         last.filter(lease -> lease.directory != next.directory).ifPresent(this::delete);
         return next;
@@ -139,7 +135,7 @@ final class KeptDirectories {
 
     /** Returns the length of all kept files, which may take less space. */
     synchronized long bytes() {
-        return bytes;
+        return leases.values().stream().mapToLong(lease -> lease.charged).sum();
     }
 
     private boolean isCurrent(Lease lease) {
@@ -147,9 +143,7 @@ final class KeptDirectories {
     }
 
     private void remove(Lease lease) {
-        if (leases.remove(lease.timeline, lease)) {
-            bytes -= lease.charged;
-        }
+        leases.remove(lease.timeline, lease);
     }
 
     /** Takes a lease's bytes out of the sum, and returns how large the sum may become. */
@@ -158,19 +152,17 @@ final class KeptDirectories {
         long free = disk.getUsableSpace();
         long total = disk.getTotalSpace();
         synchronized (this) {
-            long room = Math.min(limit, DiskRoom.forCache(bytes + free, total));
-            bytes -= isCurrent(lease) ? lease.charged : 0;
+            long room = Math.min(limit, DiskRoom.forCache(bytes() + free, total));
             lease.charged = 0;
             return room;
         }
     }
 
     private synchronized boolean charge(Lease lease, long length, long room) {
-        if (!isCurrent(lease) || bytes + length > room) {
+        if (!isCurrent(lease) || bytes() + length > room) {
             return false;
         }
         lease.charged += length;
-        bytes += length;
         return true;
     }
 

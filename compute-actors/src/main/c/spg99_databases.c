@@ -2,7 +2,7 @@
  * Lets SQL reach the tenant's other databases, its siblings. Each of them has a server of its own, so this server knows
  * nothing about them and asks the platform.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17, after spg99_owner and before spg99_read_only. The parts
+ * Loaded by shared_preload_libraries into stock PostgreSQL, after spg99_owner and before spg99_read_only. The parts
  * are in the directory spg99_databases:
  *
  *    statements.c  passes CREATE DATABASE, and each statement that names a sibling, to the platform

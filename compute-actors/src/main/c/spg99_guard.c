@@ -1,7 +1,7 @@
 /*
  * The guard (rule W8): no commit becomes visible that the quorum does not have.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17. It closes three ways around synchronous replication:
+ * Loaded by shared_preload_libraries into stock PostgreSQL. It closes three ways around synchronous replication:
  *
  *  1. A cancel or a termination that reaches a backend waiting for the quorum. PostgreSQL reports a WARNING and makes
  *     the commit visible at once. The report passes through emit_log_hook before that happens: we do not return from
@@ -328,7 +328,7 @@ guard_find_control(void)
     shared_control = ShmemInitStruct("Control File", CONTROL_FILE_SIZE, &found);
     read_control_file(control);
     if (!found || memcmp(shared_control, control, CONTROL_FILE_SIZE) != 0)
-        refuse("the control file is not where it is in PostgreSQL 17");
+        refuse("the control file is not where it is in stock PostgreSQL");
     hold_postmaster = true;
 }
 
@@ -415,6 +415,19 @@ hold_startup_process(void)
     read_control_file(shared_control);
 }
 
+/*
+ * With io_uring the kernel reads relation files without a call that read-through could intercept, so a missing block
+ * would be read as zeros. I/O workers would wait for blocks where no cancel request reaches them.
+ */
+static void
+require_synchronous_reads(void)
+{
+    const char *method = GetConfigOption("io_method", true, false);
+
+    if (method != NULL && strcmp(method, "sync") != 0)
+        refuse("io_method must be sync in postgresql.conf");
+}
+
 void
 _PG_init(void)
 {
@@ -425,23 +438,24 @@ _PG_init(void)
 
     if (!process_shared_preload_libraries_in_progress)
         refuse("must be loaded by shared_preload_libraries");
+    require_synchronous_reads();
 
     found = find_option("synchronous_commit", false, true, 0);
     if (found == NULL || strcmp(found->name, "synchronous_commit") != 0 || found->vartype != PGC_ENUM)
-        refuse("synchronous_commit is not the record it is in PostgreSQL 17");
+        refuse("synchronous_commit is not the record it is in stock PostgreSQL");
     option = (struct config_enum *) found;
     if (option->variable != &synchronous_commit || option->boot_val != SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
-        refuse("synchronous_commit is not laid out as in PostgreSQL 17");
+        refuse("synchronous_commit is not laid out as in stock PostgreSQL");
     for (i = 0; expected_options[i].name != NULL; i++)
     {
         const struct config_enum_entry *entry = &option->options[i];
 
         if (entry->name == NULL || strcmp(entry->name, expected_options[i].name) != 0 ||
             entry->val != expected_options[i].val)
-            refuse("synchronous_commit has other values than in PostgreSQL 17");
+            refuse("synchronous_commit has other values than in stock PostgreSQL");
     }
     if (option->options[i].name != NULL)
-        refuse("synchronous_commit has more values than in PostgreSQL 17");
+        refuse("synchronous_commit has more values than in stock PostgreSQL");
     if (synchronous_commit != SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
         refuse("synchronous_commit must be on in postgresql.conf");
 

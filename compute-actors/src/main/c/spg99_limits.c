@@ -152,10 +152,10 @@ limits_utility(PlannedStmt *planned, const char *text, bool read_only_tree, Proc
 }
 
 static void
-limits_run(QueryDesc *execution, ScanDirection direction, uint64_t count, bool once)
+limits_run(EXECUTOR_RUN_PARAMETERS)
 {
     in_utility = false;
-    RUN_AS(activity_of_write(), next_run(execution, direction, count, once));
+    RUN_AS(activity_of_write(), next_run(EXECUTOR_RUN_ARGUMENTS));
 }
 
 /* A WITH query writes here, if the main query has not read it. */

@@ -2,7 +2,7 @@
  * What the owner of a database may do beyond what PostgreSQL allows to a role that is not a superuser. In this library,
  * the owner is always the tenant's user. Another role that owns the database has only PostgreSQL's own rights.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17, after the guard. This file has the hooks and one rule:
+ * Loaded by shared_preload_libraries into stock PostgreSQL, after the guard. This file has the hooks and one rule:
  * the owner creates and owns event triggers. They never fire for a superuser, whose rights their functions would have:
  * not in its statements, not within CREATE EXTENSION, and not at the agent's logins.
  *

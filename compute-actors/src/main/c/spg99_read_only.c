@@ -1,7 +1,7 @@
 /*
  * Read-only sessions that cannot be made writable.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17. A session that has spg99.read_only = on in its startup
+ * Loaded by shared_preload_libraries into stock PostgreSQL. A session that has spg99.read_only = on in its startup
  * packet is limited much like a session of a hot standby. PostgreSQL lets nobody change such a parameter later. The
  * library confirms the mode with a ParameterStatus, because a server without it would accept the parameter silently.
  *

@@ -1,7 +1,7 @@
 /*
  * What a session holds, told by PostgreSQL itself.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17. A pooler that lends a server connection for a transaction has to know
+ * Loaded by shared_preload_libraries into stock PostgreSQL. A pooler that lends a server connection for a transaction has to know
  * what the transaction left behind in the session: settings, advisory locks, cursors, temporary objects. Words of statements do not
  * tell: functions, triggers and extensions change sessions too. The backend does know. In connections that were opened with
  * spg99.session_report = on, each ReadyForQuery outside of a transaction is preceded by a ParameterStatus named spg99.session,
@@ -709,7 +709,7 @@ _PG_init(void)
     {
         if (errstart_cold(LOG, NULL))
         {
-            errmsg_internal("spg99_session: parameters are not kept as in PostgreSQL 17, sessions are not reported");
+            errmsg_internal("spg99_session: parameters are not kept as in stock PostgreSQL, sessions are not reported");
             errfinish(__FILE__, __LINE__, __func__);
         }
         return;

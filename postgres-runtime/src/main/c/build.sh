@@ -13,10 +13,16 @@ here=$(dirname "$0")
 sources=$1
 output=$2
 
+# The major versions of PostgreSQL. Each has a header spg99_postgres_<version>.h. The libraries of the first one go to
+# <output directory>/<architecture>, together with the programs. Those of each other one go to a subdirectory <version>.
+versions="17 18"
+first_version=${versions%% *}
+
 # describe <name>: sets the options of one file, and what is lost without it.
 describe() {
     options="-std=c11 -fPIC -shared -fvisibility=hidden"
     libraries=
+    kind=library
     case $1 in
         spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
         spg99_owner)
@@ -63,10 +69,12 @@ describe() {
             ;;
         spg99_socket) loss="the Unix sockets of servers check only the system user" ;;
         spg99_confine)
+            kind=program
             options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
             loss="servers are not confined to their own files"
             ;;
         spg99_punch)
+            kind=program
             options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
             libraries=-ldl
             loss="nothing is evicted from a compute's disk"
@@ -88,40 +96,57 @@ find_compiler() {
     done
 }
 
-# compile <compiler> <source> <output>: uses what describe has set.
+# compile <compiler> <source> <output> <version>: uses what describe has set.
 compile() {
     compiler=$1
     parts=${2%.c}
-    set -- -o "$3" "$2"
+    set -- -DSPG99_VERSION_HEADER="\"spg99_postgres_$4.h\"" -o "$3" "$2"
     [ ! -d "$parts" ] || set -- "$@" "$parts"/*.c
     # shellcheck disable=SC2086 # options are words
     "$compiler" -O2 -Wall -Wextra -Werror $options -I "$here" "$@" $libraries
 }
 
-# build_all <directory> <compiler, or nothing> <why there is no compiler>
-build_all() {
+# build_version <directory> <compiler, or nothing> <why there is no compiler> <version>
+build_version() {
     for source in "$sources"/*.c; do
         name=$(basename "$source" .c)
         target=$1/$name.so
         describe "$name"
+        [ "$kind" = library ] || [ "$4" = "$first_version" ] || continue
         if [ -f "$target" ] &&
             [ -z "$(find "$sources/$name"* "$0" -newer "$target")" ] &&
             [ -z "$(find "$here" "$sources" -name '*.h' -newer "$target")" ]; then
             continue
         fi
         if [ -z "$2" ]; then
-            echo "$name: not built, $3; $loss"
+            [ "$4" != "$first_version" ] || echo "$name: not built, $3; $loss"
             continue
         fi
         mkdir -p "$1"
         # The file gets its name only when it is complete, so that an interrupted build is repeated.
-        if ! compile "$2" "$source" "$target.new"; then
+        if ! compile "$2" "$source" "$target.new" "$4"; then
             rm -f "$target.new"
-            echo "$name: $2 failed on $source" >&2
+            echo "$name: $2 failed on $source for PostgreSQL $4" >&2
             exit 1
         fi
         mv "$target.new" "$target"
     done
+}
+
+# build_all <directory> <compiler, or nothing> <why there is no compiler>: builds all versions at the same time.
+build_all() {
+    builds=
+    for version in $versions; do
+        directory=$1
+        [ "$version" = "$first_version" ] || directory=$1/$version
+        build_version "$directory" "$2" "$3" "$version" &
+        builds="$builds $!"
+    done
+    status=0
+    for build in $builds; do
+        wait "$build" || status=1
+    done
+    return "$status"
 }
 
 platform=$(uname -s)-$(uname -m)

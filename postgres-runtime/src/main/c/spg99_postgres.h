@@ -1,9 +1,12 @@
 /*
- * Everything that SPG99's C libraries use of PostgreSQL 17 on 64-bit Linux, so that they build without PostgreSQL's
+ * Everything that SPG99's C libraries use of PostgreSQL on 64-bit Linux, so that they build without PostgreSQL's
  * headers. Layouts do not change within a major version, and the magic block makes any other version refuse a library.
  *
- * src/test/c/check-declarations.sh compares each declaration here with the real headers. It reads this file, and fails
- * on a line that it does not understand, so these rules hold:
+ * This file has what all supported versions share. It ends by including spg99_postgres_<version>.h, which build.sh
+ * chooses. That file has the declarations that differ, and the only code that depends on the version.
+ *
+ * src/test/c/check-declarations.sh compares each declaration with the real headers. It reads both files, and fails on a
+ * line that it does not understand, so these rules hold:
  *
  *  - Names and types are PostgreSQL's own, and a heading names the real header that has them.
  *  - A constant or an enum value is a #define. The type of an enum is an ENUM_TYPE.
@@ -17,6 +20,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 #include <sys/types.h>
 
 _Static_assert(sizeof(void *) == 8, "64-bit only");
@@ -56,17 +60,6 @@ typedef struct
 
 typedef struct
 {
-    int len;
-    int version;
-    int funcmaxargs;
-    int indexmaxkeys;
-    int namedatalen;
-    int float8byval;
-    char abi_extra[32];
-} Pg_magic_struct;
-
-typedef struct
-{
     int api_version;
 } Pg_finfo_record;
 
@@ -95,7 +88,7 @@ typedef Datum (*PGFunction)(FunctionCallInfo call);
     PGDLLEXPORT const Pg_magic_struct *Pg_magic_func(void);                                                            \
     const Pg_magic_struct *Pg_magic_func(void)                                                                         \
     {                                                                                                                  \
-        static const Pg_magic_struct magic = {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"};         \
+        static const Pg_magic_struct magic = MAGIC_BLOCK;                                                              \
         return &magic;                                                                                                 \
     }                                                                                                                  \
     extern int takes_the_semicolon
@@ -191,11 +184,6 @@ extern void pg_re_throw(void) __attribute__((noreturn));
 /*** miscadmin.h, port.h, utils/pidfile.h ***/
 
 ENUM_TYPE(BackendType);
-#define B_INVALID 0 /* the postmaster has this type */
-#define B_BACKEND 1
-#define B_AUTOVAC_WORKER 3
-#define B_BG_WORKER 4
-#define B_STARTUP 11
 
 #define SECURITY_LOCAL_USERID_CHANGE 1
 #define SECURITY_RESTRICTED_OPERATION 2
@@ -241,89 +229,6 @@ extern void get_share_path(const char *program, char *path);
 /*** nodes/nodes.h, nodes/pg_list.h, nodes/value.h ***/
 
 ENUM_TYPE(NodeTag);
-#define T_Var 6
-#define T_Const 7
-#define T_Param 8
-#define T_FuncExpr 15
-#define T_OpExpr 17
-#define T_BoolExpr 21
-#define T_RelabelType 27
-#define T_SQLValueFunction 40
-#define T_TargetEntry 61
-#define T_RangeTblRef 62
-#define T_JoinExpr 63
-#define T_FromExpr 64
-#define T_Query 66
-#define T_ColumnDef 89
-#define T_CreateSchemaStmt 143
-#define T_AlterTableStmt 144
-#define T_AlterTableCmd 146
-#define T_GrantStmt 149
-#define T_GrantRoleStmt 152
-#define T_CopyStmt 154
-#define T_VariableSetStmt 155
-#define T_VariableShowStmt 156
-#define T_CreateStmt 157
-#define T_CreateTableSpaceStmt 159
-#define T_CreateExtensionStmt 163
-#define T_CreateForeignTableStmt 170
-#define T_CreateEventTrigStmt 179
-#define T_CreateRoleStmt 182
-#define T_AlterRoleStmt 183
-#define T_AlterRoleSetStmt 184
-#define T_DropRoleStmt 185
-#define T_CreateSeqStmt 186
-#define T_DropStmt 194
-#define T_TruncateStmt 195
-#define T_CommentStmt 196
-#define T_SecLabelStmt 197
-#define T_DeclareCursorStmt 198
-#define T_ClosePortalStmt 199
-#define T_FetchStmt 200
-#define T_CreateFunctionStmt 205
-#define T_AlterFunctionStmt 207
-#define T_DoStmt 208
-#define T_CallStmt 210
-#define T_RenameStmt 212
-#define T_AlterObjectSchemaStmt 214
-#define T_AlterOwnerStmt 215
-#define T_ListenStmt 220
-#define T_UnlistenStmt 221
-#define T_TransactionStmt 222
-#define T_LoadStmt 228
-#define T_CreatedbStmt 229
-#define T_AlterDatabaseStmt 230
-#define T_AlterDatabaseRefreshCollStmt 231
-#define T_AlterDatabaseSetStmt 232
-#define T_DropdbStmt 233
-#define T_AlterSystemStmt 234
-#define T_VacuumStmt 236
-#define T_ExplainStmt 238
-#define T_CreateTableAsStmt 239
-#define T_DiscardStmt 242
-#define T_LockStmt 243
-#define T_ConstraintsSetStmt 244
-#define T_PrepareStmt 249
-#define T_ExecuteStmt 250
-#define T_DeallocateStmt 251
-#define T_DropOwnedStmt 252
-#define T_ReassignOwnedStmt 253
-#define T_CreatePublicationStmt 258
-#define T_AlterPublicationStmt 259
-#define T_CreateSubscriptionStmt 260
-#define T_AlterSubscriptionStmt 261
-#define T_DropSubscriptionStmt 262
-#define T_Result 327
-#define T_Append 330
-#define T_SeqScan 335
-#define T_NestLoop 352
-#define T_Material 356
-#define T_ModifyTableState 392
-#define T_IdentifySystemCmd 444
-#define T_CreateReplicationSlotCmd 446
-#define T_DropReplicationSlotCmd 447
-#define T_AlterReplicationSlotCmd 448
-#define T_StartReplicationCmd 449
 
 ENUM_TYPE(CmdType);
 #define CMD_SELECT 1
@@ -516,16 +421,6 @@ ENUM_TYPE(ObjectType);
 #define OBJECT_TYPE 49
 
 ENUM_TYPE(AlterTableType);
-#define AT_AddColumn 0
-#define AT_SetCompression 13
-#define AT_AlterColumnType 25
-#define AT_ChangeOwner 27
-#define AT_SetLogged 30
-#define AT_SetUnLogged 31
-#define AT_EnableTrigAll 42
-#define AT_DisableTrigAll 43
-#define AT_EnableTrigUser 44
-#define AT_DisableTrigUser 45
 
 ENUM_TYPE(TransactionStmtKind);
 #define TRANS_STMT_PREPARE 7
@@ -915,38 +810,8 @@ typedef struct
     MORE_FIELDS
 } CreateStmt;
 
-typedef struct
-{
-    char skipped_1[8];
-    uint64_t queryId;
-    char skipped_2[104];
-    Node *utilityStmt;
-    int stmt_location;
-    int stmt_len;
-} PlannedStmt;
-
-typedef struct
-{
-    char skipped_1[4];
-    CmdType commandType;
-    char skipped_2[24];
-    Node *utilityStmt;
-    char skipped_3[16];
-    List *cteList;
-    List *rtable;
-    List *rteperminfos;
-    FromExpr *jointree;
-    char skipped_4[24];
-    List *targetList;
-    char skipped_5[16];
-    List *returningList;
-    char skipped_6[88];
-    Node *setOperations;
-    char skipped_7[16];
-    int stmt_location;
-    int stmt_len;
-    MORE_FIELDS
-} Query;
+typedef struct PlannedStmt PlannedStmt;
+typedef struct Query Query;
 
 ENUM_TYPE(RTEKind);
 #define RTE_RELATION 0
@@ -1039,16 +904,7 @@ typedef struct
 
 /*** nodes/execnodes.h ***/
 
-typedef struct
-{
-    char skipped_1[40];
-    struct RelationData **es_relations;
-    char skipped_2[128];
-    uint64_t es_processed;
-    char skipped_3[40];
-    List *es_auxmodifytables;
-    MORE_FIELDS
-} EState;
+typedef struct EState EState;
 
 typedef struct
 {
@@ -1067,7 +923,6 @@ typedef struct
 
 /*** parser/parser.h, commands/prepare.h, utils/snapmgr.h ***/
 
-
 ENUM_TYPE(RawParseMode);
 #define RAW_PARSE_DEFAULT 0
 
@@ -1080,12 +935,7 @@ typedef struct
     MORE_FIELDS
 } ParseState;
 
-typedef struct
-{
-    char skipped[16];
-    const char *query_string;
-    MORE_FIELDS
-} CachedPlanSource;
+typedef struct CachedPlanSource CachedPlanSource;
 
 typedef struct
 {
@@ -1107,11 +957,7 @@ extern void InvalidateCatalogSnapshot(void);
 
 /*** parser/analyze.h, nodes/queryjumble.h, executor/executor.h, tcop/tcopprot.h ***/
 
-typedef struct
-{
-    int location;
-    int length;
-} LocationLen;
+typedef struct LocationLen LocationLen;
 
 typedef struct
 {
@@ -1143,21 +989,14 @@ extern void standard_ExecutorEnd(QueryDesc *execution);
 
 ENUM_TYPE(ScanDirection);
 
-typedef void (*ExecutorRun_hook_type)(QueryDesc *execution, ScanDirection direction, uint64_t count, bool once);
 typedef void (*ExecutorFinish_hook_type)(QueryDesc *execution);
 
-extern ExecutorRun_hook_type ExecutorRun_hook;
 extern ExecutorFinish_hook_type ExecutorFinish_hook;
-extern void standard_ExecutorRun(QueryDesc *execution, ScanDirection direction, uint64_t count, bool once);
 extern void standard_ExecutorFinish(QueryDesc *execution);
 
 /*** executor/instrument.h ***/
 
-typedef struct
-{
-    char skipped[16];
-    uint64_t wal_bytes;
-} WalUsage;
+typedef struct WalUsage WalUsage;
 
 extern WalUsage pgWalUsage;
 
@@ -1267,18 +1106,6 @@ struct dlist_node
     dlist_node *next;
 };
 
-typedef struct slist_node slist_node;
-
-struct slist_node
-{
-    slist_node *next;
-};
-
-typedef struct
-{
-    slist_node head;
-} slist_head;
-
 /*** postmaster/bgworker.h, postmaster/bgworker_internals.h, storage/pmsignal.h ***/
 
 typedef struct BackgroundWorkerHandle BackgroundWorkerHandle;
@@ -1291,14 +1118,6 @@ typedef struct
     char skipped_2[136];
 } BackgroundWorker;
 
-typedef struct
-{
-    BackgroundWorker rw_worker;
-    char skipped[32];
-    slist_node rw_lnode;
-} RegisteredBgWorker;
-
-extern slist_head BackgroundWorkerList;
 extern bool RegisterDynamicBackgroundWorker(BackgroundWorker *worker, BackgroundWorkerHandle **handle);
 extern bool PostmasterIsAliveInternal(void);
 
@@ -1354,16 +1173,7 @@ ENUM_TYPE(HASHACTION);
 typedef struct HTAB HTAB;
 typedef struct HASHELEMENT HASHELEMENT;
 
-typedef struct
-{
-    HTAB *hashp;
-    uint32_t curBucket;
-    HASHELEMENT *curEntry;
-} HASH_SEQ_STATUS;
-
 extern long hash_get_num_entries(HTAB *table);
-extern void hash_seq_init(HASH_SEQ_STATUS *status, HTAB *table);
-extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 extern void *hash_search(HTAB *table, const void *key, HASHACTION action, bool *found);
 
 /*** utils/guc.h, utils/guc_tables.h ***/
@@ -1583,7 +1393,6 @@ typedef struct
 } WalSndCtlData;
 
 extern WalSndCtlData *WalSndCtl;
-extern Node *replication_parse_result;
 
 /*** replication/walsender.h, nodes/replnodes.h ***/
 
@@ -1723,9 +1532,7 @@ extern void UnlockReleaseBuffer(Buffer buffer);
 
 /*** storage/lwlock.h, storage/spin.h, utils/wait_event.h ***/
 
-#define NUM_INDIVIDUAL_LWLOCKS 53
 #define PG_WAIT_LWLOCK 0x01000000
-#define WAIT_EVENT_DATA_FILE_EXTEND 0x0A00000D
 
 ENUM_TYPE(LWLockMode);
 #define LW_EXCLUSIVE 0
@@ -1779,21 +1586,8 @@ typedef struct
     bool failover;
 } ReplicationSlotPersistentData;
 
-typedef struct
-{
-    slock_t mutex;
-    bool in_use;
-    pid_t active_pid;
-    char skipped_1[8];
-    TransactionId effective_catalog_xmin;
-    ReplicationSlotPersistentData data;
-    char skipped_2[72];
-} ReplicationSlot;
-
-typedef struct
-{
-    ReplicationSlot replication_slots[1];
-} ReplicationSlotCtlData;
+typedef struct ReplicationSlot ReplicationSlot;
+typedef struct ReplicationSlotCtlData ReplicationSlotCtlData;
 
 extern ReplicationSlotCtlData *ReplicationSlotCtl;
 extern ReplicationSlot *MyReplicationSlot;
@@ -1841,14 +1635,7 @@ extern PGDLLEXPORT void _PG_output_plugin_init(OutputPluginCallbacks *callbacks)
 
 /*** libpq/auth.h, libpq/libpq-be.h, libpq/libpq.h ***/
 
-typedef struct
-{
-    int sock;
-    char skipped[324];
-    char *user_name;
-    char *cmdline_options;
-    MORE_FIELDS
-} Port;
+typedef struct Port Port;
 
 typedef struct
 {
@@ -1868,7 +1655,6 @@ extern const PQcommMethods *PqCommMethods;
 extern ssize_t pq_buffer_remaining_data(void);
 extern void pq_startmsgread(void);
 extern void pq_endmsgread(void);
-extern int pq_getbytes(char *bytes, size_t length);
 extern void be_tls_get_peer_serial(Port *port, char *serial, size_t size);
 
 /*** storage/proc.h, storage/procarray.h, storage/latch.h, postmaster/autovacuum.h ***/
@@ -1998,11 +1784,6 @@ extern needs_fmgr_hook_type needs_fmgr_hook;
 /*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
 
 #define RelationRelationId 1259
-#define Anum_pg_class_relname 2
-#define Anum_pg_class_relnamespace 3
-#define Anum_pg_class_relpersistence 16
-#define Anum_pg_class_relkind 17
-#define Anum_pg_class_relispartition 27
 #define RELKIND_RELATION 114          /* 'r' */
 #define RELKIND_PARTITIONED_TABLE 112 /* 'p' */
 #define RELKIND_MATVIEW 109           /* 'm' */
@@ -2253,12 +2034,6 @@ extern Oid RangeVarGetRelidExtended(const RangeVar *relation, LOCKMODE mode, uin
 
 /*** utils/syscache.h, utils/lsyscache.h, utils/inval.h, utils/acl.h, utils/pg_locale.h ***/
 
-#define AUTHMEMROLEMEM 9
-#define AUTHOID 11
-#define DATABASEOID 21
-#define PROCOID 45
-#define RELOID 55
-
 ENUM_TYPE(AclResult);
 #define ACLCHECK_OK 0
 #define ACLCHECK_NOT_OWNER 2
@@ -2384,5 +2159,22 @@ typedef struct
     int64_t cached;
     int64_t increment;
 } SeqTableData;
+
+/* Adapters: the header of each version defines these. The check does not read beyond this line. */
+
+/* Removes a worker from those that the postmaster will start, and copies it. Returns false if none has the function. */
+static inline bool take_registered_worker(const char *function, BackgroundWorker *worker);
+
+/* Returns the parse tree of the replication command that this WAL sender is about to run. */
+static inline const Node *current_replication_command(void);
+
+/*
+ * It also defines these macros:
+ *
+ *    MAGIC_BLOCK              the value of Pg_magic_struct
+ *    EXECUTOR_RUN_PARAMETERS  the parameters of ExecutorRun_hook
+ *    EXECUTOR_RUN_ARGUMENTS   their names, for passing them on
+ */
+#include SPG99_VERSION_HEADER
 
 #endif

@@ -2,7 +2,7 @@
  * Asks each client of a Unix socket for the secret of that socket. All servers of a machine have one system user, so
  * peer authentication cannot tell the platform from another database's server. See SocketSecret.java.
  *
- * Loaded by shared_preload_libraries into stock PostgreSQL 17. The question is the protocol's request for a password,
+ * Loaded by shared_preload_libraries into stock PostgreSQL. The question is the protocol's request for a password,
  * and comes after the method of pg_hba.conf has succeeded. The secret is not a parameter, because owners can read those.
  */
 #define _GNU_SOURCE

@@ -1,23 +1,23 @@
 #!/bin/sh
-# Compares spg99_postgres.h with PostgreSQL's server headers:
+# Compares spg99_postgres.h and the header of one major version with PostgreSQL's server headers of that version:
 #
-#   sh check-declarations.sh <directory that pg_config --includedir-server prints> [<another header to check>]
+#   sh check-declarations.sh <directory that pg_config --includedir-server prints> [<directory with our headers>]
 #
-# facts.awk turns the header into a program that prints each size, offset, width, constant and type. The program is
-# built with our header and with the real ones, and both builds must print the same. The script exits with 0 and prints
+# facts.awk turns our headers into a program that prints each size, offset, width, constant and type. The program is
+# built with our headers and with the real ones, and both builds must print the same. The script exits with 0 and prints
 # the number of facts, or exits with 1 and names each difference.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 if [ $# -lt 1 ] || [ $# -gt 2 ]; then
-    echo "usage: sh check-declarations.sh <PostgreSQL's server include directory> [<header>]" >&2
+    echo "usage: sh check-declarations.sh <PostgreSQL's server include directory> [<directory with our headers>]" >&2
     exit 2
 fi
 include=$1
-header=${2:-$here/../../main/c/spg99_postgres.h}
-for file in "$include/postgres.h" "$header"; do
-    [ -f "$file" ] || { echo "no such file: $file" >&2; exit 2; }
-done
-header=$(cd "$(dirname "$header")" && pwd)/$(basename "$header")
+ours=$(cd "${2:-$here/../../main/c}" && pwd)
+[ -f "$include/postgres.h" ] || { echo "no such file: $include/postgres.h" >&2; exit 2; }
+version=$(awk '$1 == "#define" && $2 == "PG_MAJORVERSION_NUM" { print $3 }' "$include/pg_config.h")
+version_header=$ours/spg99_postgres_$version.h
+[ -f "$version_header" ] || { echo "no such file: $version_header" >&2; exit 2; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -32,10 +32,12 @@ facts() {
     "$work/program" >"$work/$name"
 }
 
-awk -f "$here/facts.awk" "$header" >"$work/facts.c" || exit 1
-facts declared
+awk -f "$here/facts.awk" "$ours/spg99_postgres.h" "$version_header" >"$work/facts.c" || exit 1
+facts declared -DSPG99_VERSION_HEADER="\"$version_header\""
+# A server that was built with a glibc before 2.26 asks for this header, whose content is now in locale.h.
+: >"$work/xlocale.h"
 # The server's headers include those of OpenSSL, GSSAPI and ICU, which a self-contained installation has one level up.
-facts real -DREAL_HEADERS -I "$include" -I "$include/.."
+facts real -DREAL_HEADERS -I "$include" -I "$include/.." -idirafter "$work"
 
 paste "$work/declared" "$work/real" | awk -F '\t' '
     $2 != $4 {

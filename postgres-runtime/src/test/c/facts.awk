@@ -1,6 +1,6 @@
-# Reads spg99_postgres.h and writes a C program that prints one fact a line for each of its declarations. The program
-# includes that header, or PostgreSQL's own headers if REAL_HEADERS is defined. A line that fits no rule is an error, so
-# that no declaration can go unchecked.
+# Reads spg99_postgres.h and then the header of one version, and writes a C program that prints one fact a line for each
+# of their declarations. The program includes those headers, or PostgreSQL's own if REAL_HEADERS is defined. A line that
+# fits no rule is an error, so that no declaration can go unchecked.
 
 BEGIN {
     # PostgreSQL defines these structures in .c files.
@@ -104,8 +104,16 @@ function at_top_level(text,    name) {
         sub(/ __attribute__.*/, ";", text)
         name = declared_name(text)
         same_type(name, name)
-    } else if (text !~ /^(#ifndef SPG99_POSTGRES_H|#endif|#include <.*>|_Static_assert\(.*\);)$/)
+    } else if (text !~ /^(#ifndef SPG99_POSTGRES_H|#include <.*>|_Static_assert\(.*\);)$/)
         fail("no check for this declaration: " text)
+}
+
+# Each file ends with our own code, which must declare nothing of PostgreSQL.
+FNR == 1 { in_adapters = 0 }
+/^\/\* Adapters: / { in_adapters = 1 }
+in_adapters {
+    if ($1 == "extern" || $1 == "typedef") fail("this declaration belongs before the adapters: " $0)
+    next
 }
 
 # A heading names real headers.
@@ -138,6 +146,6 @@ function at_top_level(text,    name) {
 END {
     if (depth > 0 || pending != "") fail("the last declaration does not end")
     if (failed) exit 1
-    print "#ifdef REAL_HEADERS\n" includes "#else\n#include \"" FILENAME "\"\n#endif"
+    print "#ifdef REAL_HEADERS\n" includes "#else\n#include \"" ARGV[1] "\"\n#endif"
     print "#include \"facts.h\"\n\nint main(void)\n{\n    print_module_facts();\n" body "    return 0;\n}"
 }

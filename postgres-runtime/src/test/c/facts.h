@@ -13,15 +13,12 @@ PG_FUNCTION_INFO_V1(example);
 static void
 print_module_facts(void)
 {
-    const Pg_magic_struct *magic = Pg_magic_func();
+    const unsigned char *magic = (const unsigned char *) Pg_magic_func();
 
-    FACT("len of the magic block", magic->len);
-    FACT("version of the magic block", magic->version);
-    FACT("funcmaxargs of the magic block", magic->funcmaxargs);
-    FACT("indexmaxkeys of the magic block", magic->indexmaxkeys);
-    FACT("namedatalen of the magic block", magic->namedatalen);
-    FACT("float8byval of the magic block", magic->float8byval);
-    printf("abi_extra of the magic block\t%s\n", magic->abi_extra);
+    printf("bytes of the magic block\t");
+    for (size_t i = 0; i < sizeof(Pg_magic_struct); i++)
+        printf("%02x", magic[i]);
+    printf("\n");
     FACT("api_version of an SQL function", pg_finfo_example()->api_version);
     FACT("an SQL function has the declared type", SAME_TYPE(Datum(FunctionCallInfo), example));
 }

@@ -34,22 +34,10 @@ static bool changed;
 void
 postpone_launcher(void)
 {
-    for (slist_node **link = &BackgroundWorkerList.head.next; *link != NULL; link = &(*link)->next)
-    {
-        RegisteredBgWorker *entry = (RegisteredBgWorker *) ((char *) *link - offsetof(RegisteredBgWorker, rw_lnode));
-        void *shared;
+    void *shared = mmap(NULL, sizeof(bool), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
-        if (strcmp(entry->rw_worker.bgw_function_name, "ApplyLauncherMain") != 0)
-            continue;
-        shared = mmap(NULL, sizeof(bool), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-        if (shared != MAP_FAILED)
-        {
-            launcher_started = shared;
-            launcher = entry->rw_worker;
-            *link = (*link)->next;
-        }
-        return;
-    }
+    if (shared != MAP_FAILED && take_registered_worker("ApplyLauncherMain", &launcher))
+        launcher_started = shared;
 }
 
 static void

@@ -91,7 +91,7 @@ commands_emit_log(ErrorData *error)
     bool received = is_logged_by(error, "exec_replication_command");
 
     if (received)
-        running = check(replication_parse_result);
+        running = check(current_replication_command());
     if (received || is_logged_by(error, "ReplicationSlotAcquire") || is_logged_by(error, "ReplicationSlotRelease"))
         error->output_to_server = false;
     else if (next_emit_log)

@@ -12,30 +12,33 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The C libraries declare PostgreSQL's structures by hand. A wrong offset would corrupt memory without an error. */
 class DeclarationsTest {
 
-    private static final Path HEADER = Path.of("src/main/c/spg99_postgres.h").toAbsolutePath();
+    private static final Path HEADERS = Path.of("src/main/c").toAbsolutePath();
     private static final Path CHECK =
             Path.of("src/test/c/check-declarations.sh").toAbsolutePath();
 
     private static final String FIND_HEADERS = """
-            command -v cc >/dev/null && pg_config --version | grep -q '^PostgreSQL 17' && pg_config --includedir-server
+            command -v cc >/dev/null || exit 0
+            for program in "$2/postgres-$1/bin/pg_config" pg_config; do
+                "$program" --version 2>/dev/null | grep -q "^PostgreSQL $1" && exec "$program" --includedir-server
+            done
             exit 0
             """;
 
-    private static String serverHeaders;
-
-    @BeforeAll
-    static void findHeaders() throws IOException {
-        serverHeaders = shell("-c", FIND_HEADERS).strip();
+    private static String serverHeaders(int version) throws IOException {
+        String tools = System.getProperty("spg99.tools", System.getenv("HOME") + "/.cache/spg99-tests");
+        String output = shell("-c", FIND_HEADERS, "sh", String.valueOf(version), tools);
         assumeTrue(
-                Files.exists(Path.of(serverHeaders, "postgres.h")),
-                "a C compiler or the server headers of PostgreSQL 17 are not installed: run .ci/install");
+                Files.exists(Path.of(output.strip(), "postgres.h")),
+                "a C compiler or the server headers of PostgreSQL " + version + " are not installed: run .ci/install");
+        return output.strip();
     }
 
     private static String shell(String... arguments) throws IOException {
@@ -44,21 +47,24 @@ class DeclarationsTest {
         return Programs.run(command, Map.of("PATH", System.getenv("PATH")), "", HANG);
     }
 
-    @Test
-    void givenTheServerHeaders_whenOursIsCompared_thenNothingDiffers() throws IOException {
-        String output = shell(CHECK.toString(), serverHeaders, HEADER.toString());
+    @ParameterizedTest
+    @ValueSource(ints = {17, 18})
+    void givenTheServerHeaders_whenOursIsCompared_thenNothingDiffers(int version) throws IOException {
+        String output = shell(CHECK.toString(), serverHeaders(version));
         assertTrue(output.strip().matches("compared [0-9]{3,} facts .*: 0 differ"), output);
     }
 
     @Test
     void givenAWrongOffset_whenItIsCompared_thenTheFieldIsNamed(@TempDir Path directory) throws IOException {
-        String right = Files.readString(HEADER);
+        String serverHeaders = serverHeaders(17);
+        String right = Files.readString(HEADERS.resolve("spg99_postgres_17.h"));
         String wrong = right.replace("skipped[324]", "skipped[316]");
         assertNotEquals(right, wrong);
-        Path header = Files.writeString(directory.resolve(HEADER.getFileName()), wrong);
+        Files.writeString(directory.resolve("spg99_postgres_17.h"), wrong);
+        Files.copy(HEADERS.resolve("spg99_postgres.h"), directory.resolve("spg99_postgres.h"));
 
         IOException failure =
-                assertThrows(IOException.class, () -> shell(CHECK.toString(), serverHeaders, header.toString()));
+                assertThrows(IOException.class, () -> shell(CHECK.toString(), serverHeaders, directory.toString()));
 
         assertTrue(
                 String.valueOf(failure.getMessage()).contains("offset of Port.user_name: declared=320 PostgreSQL=328"),

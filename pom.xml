@@ -586,6 +586,7 @@
             <systemPropertyVariables>
               <spg99.hang.seconds>${spg99.hang.seconds}</spg99.hang.seconds>
               <spg99.long>${spg99.long}</spg99.long>
+              <spg99.tools>${spg99.tools}</spg99.tools>
               <spg99.skipped>${spg99.skipped}</spg99.skipped>
               <spg99.times>${maven.multiModuleProjectDirectory}/target/test-times.txt</spg99.times>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>

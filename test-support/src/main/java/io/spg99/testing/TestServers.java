@@ -3,8 +3,10 @@ package io.spg99.testing;
 import static io.spg99.testing.rules.Limits.HANG;
 
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.InstalledPostgres;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.socket.FreePort;
@@ -13,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +26,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Stock PostgreSQL for all tests of this JVM. The binaries are linked from the prepared directory, so a build unpacks
- * them once. Servers and directories that tests leave behind are removed when the JVM ends.
+ * them once. Servers and directories that tests leave behind are removed when the JVM ends. {@code -Dspg99.test.postgres=18}
+ * selects another major version.
  */
 public final class TestServers {
 
@@ -40,10 +44,23 @@ public final class TestServers {
             root = reachableDirectory("spg99-test-");
             Runtime.getRuntime().addShutdownHook(new Thread(this::removeAll));
             user = OsUser.forPostgres();
-            binaries = PostgresBinaries.unpack(root.resolve("binaries"));
+            binaries = binaries(
+                    PostgresMajor.numbered(Integer.getInteger("spg99.test.postgres", PostgresMajor.BUNDLED.number()))
+                            .orElseThrow());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns the bundled build, or conda-forge's of another major version from {@code .ci/install}. */
+    private PostgresBinaries binaries(PostgresMajor major) throws IOException {
+        if (major == PostgresMajor.BUNDLED) {
+            return PostgresBinaries.unpack(root.resolve("binaries"));
+        }
+        // As root the servers run as another user, which cannot enter root's home.
+        Path installed = root.resolve("installed");
+        FileTree.link(Path.of(System.getProperty("spg99.tools"), "postgres-" + major), installed);
+        return InstalledPostgres.open(installed, major, root.resolve("binaries"), user);
     }
 
     public static TestServers shared() {
@@ -86,8 +103,10 @@ public final class TestServers {
         Path pgdata = user.createPrivateDirectory(directory("postgres").resolve("pgdata"));
         List<String> arguments = new ArrayList<>(
                 List.of("-D", pgdata.toString(), "-U", superuser, "--auth=trust", "--no-sync", "--no-instructions"));
+        arguments.addAll(binaries.major().initdbOptions());
         arguments.addAll(List.of(options));
         run("initdb", arguments, "");
+        Files.writeString(pgdata.resolve("postgresql.conf"), binaries.major().settings(), StandardOpenOption.APPEND);
         return pgdata;
     }
 

@@ -3,7 +3,6 @@ package io.spg99.compute.generation;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.image.StartFiles;
-import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.role.SharedRoles;
 import io.spg99.compute.sibling.RequestFiles;
@@ -11,9 +10,7 @@ import io.spg99.compute.sibling.SiblingService;
 import io.spg99.compute.source.SourcePolicy;
 import io.spg99.compute.source.SourceService;
 import io.spg99.storage.confinement.Confinement;
-import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.machine.OwnAddresses;
-import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.socket.FreePort;
@@ -25,13 +22,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,37 +107,11 @@ public class ComputeNode implements AutoCloseable {
         if (!Files.isDirectory(runDirectory.tls())) {
             user.createPrivateDirectory(runDirectory.tls());
         }
-        Path libraries = binaries.platformLibraries();
-        Optional<Path> guard = NativeLibrary.install("spg99_guard", libraries);
+        Optional<Path> guard = binaries.platformLibrary(ServerLibraries.GUARD);
         ServerPrograms programs = new ServerPrograms(binaries, images, settings.extensions());
-        Optional<String> statistics = programs.statistics();
-        // This library loads pg_stat_statements itself, so it must come first.
-        Optional<Path> statisticsLimit =
-                statistics.isPresent() ? NativeLibrary.install("spg99_statistics", libraries) : Optional.empty();
-        MemoryLimit memory = MemoryLimit.install(settings.limitsMemory(), libraries);
-        LimitsLibrary writeLimits = LimitsLibrary.install(libraries);
-        List<String> preloaded = Stream.of(
-                        guard.map(Path::toString),
-                        SocketLogin.library(binaries).map(Path::toString),
-                        // This library reports the state of a client's session to the Gateway.
-                        NativeLibrary.install("spg99_session", libraries).map(Path::toString),
-                        NativeLibrary.install(OwnerLibrary.NAME, libraries).map(Path::toString),
-                        NativeLibrary.install("spg99_lz4", libraries).map(Path::toString),
-                        NativeLibrary.install("spg99_errors", libraries).map(Path::toString),
-                        NativeLibrary.install(CommitLatency.LIBRARY, libraries).map(Path::toString),
-                        NativeLibrary.install("spg99_notable", libraries).map(Path::toString),
-                        NativeLibrary.install(RequestFiles.LIBRARY, libraries).map(Path::toString),
-                        // Later hooks run first, so this one refuses a statement before the others act on it.
-                        NativeLibrary.install("spg99_read_only", libraries).map(Path::toString),
-                        memory.library().map(Path::toString),
-                        // Its wait before a commit comes first, and so does not count as the commit's latency.
-                        writeLimits.path().map(Path::toString),
-                        statisticsLimit.map(Path::toString),
-                        statistics)
-                .flatMap(Optional::stream)
-                .toList();
+        Function<String, ServerLibraries> libraries = ServerLibraries.byImage(programs, settings.limitsMemory());
         this.tlsFiles = new TlsFiles(tls, runDirectory.tls(), user);
-        ServerConfiguration configuration = new ServerConfiguration(settings, user, preloaded, memory, tlsFiles);
+        ServerConfiguration configuration = new ServerConfiguration(settings, user, libraries, tlsFiles);
 
         this.siblingRequests = new RequestFiles(user, blocking);
         this.roles = new SharedRoles(user, blocking);
@@ -154,30 +124,42 @@ public class ComputeNode implements AutoCloseable {
                 logs,
                 settings,
                 limits,
-                memory,
-                writeLimits,
+                libraries,
                 guard.isPresent(),
                 tlsFiles,
                 confinement,
                 new ConcurrentHashMap<>());
         this.standbyLauncher = new StandbyLauncher(launcher, wal, user, runDirectory, logs, settings);
-        this.queries = new AgentQueries(runDirectory, images, configuration.countsStatements());
+        this.queries =
+                new AgentQueries(runDirectory, images, programs.statistics().isPresent());
         this.cleanup = new GenerationCleanup(runDirectory, images, launcher, logs);
         this.files = new GenerationFiles(runDirectory, images, wal, user, blocking);
         this.provisioner = new ServerProvisioner(
-                runDirectory, images, configuration, launcher, logs, cleanup, blocking, settings.spareProfile());
+                runDirectory,
+                images,
+                configuration,
+                launcher,
+                logs,
+                cleanup,
+                blocking,
+                settings.spareProfile(),
+                this::chargeSpare);
         this.sources = new SourceService(runDirectory.sources(), user);
         this.isOwnServer =
                 address -> OwnAddresses.isOwn(address.getAddress()) && runDirectory.hasServerAt(address.getPort());
         tlsFiles.follow();
-        ledger.request(settings.spareProfile().need(), Urgency.ALWAYS, clock.instant())
-                .rests();
+        chargeSpare();
         if (guard.isEmpty()) {
             LOG.warn("running without the guard library, which was not built: a commit that is cancelled"
                     + " while it waits for the quorum becomes visible before it is durable,"
                     + " and PostgreSQL accepts revoked certificates;"
                     + " install a C compiler and build again");
         }
+    }
+
+    private void chargeSpare() {
+        ledger.request(settings.spareProfile().need(), Urgency.ALWAYS, clock.instant())
+                .rests();
     }
 
     private static void requireReachable(OsUser user, Path directory) throws IOException {

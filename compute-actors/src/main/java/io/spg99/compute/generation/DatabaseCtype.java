@@ -2,7 +2,6 @@ package io.spg99.compute.generation;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.file.ClassPathText;
-import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +44,7 @@ final class DatabaseCtype {
     static void installLibrary(PostgresBinaries binaries) throws IOException {
         Path libraries = binaries.libraries();
         Path place = libraries.resolve(LIBRARY + ".so");
-        Optional<Path> library = NativeLibrary.install(LIBRARY, binaries.platformLibraries());
+        Optional<Path> library = binaries.platformLibrary(LIBRARY);
         if (library.isPresent()) {
             Path aside = libraries.resolve("." + LIBRARY + "-" + UUID.randomUUID());
             Files.copy(library.get(), aside, StandardCopyOption.COPY_ATTRIBUTES);

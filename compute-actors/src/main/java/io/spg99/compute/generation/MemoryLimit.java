@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +25,8 @@ record MemoryLimit(Optional<Path> library) {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemoryLimit.class);
 
-    static MemoryLimit install(boolean enabled, Path libraries) throws IOException {
-        return new MemoryLimit(enabled ? NativeLibrary.install(NAME, libraries) : Optional.empty());
+    static MemoryLimit install(boolean enabled, PostgresMajor major, Path libraries) throws IOException {
+        return new MemoryLimit(enabled ? NativeLibrary.install(NAME, major, libraries) : Optional.empty());
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
-import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.confinement.SocketLogin;
@@ -18,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * it listens, until {@link #proceed}, and once before it recovers, until {@link #recover}. Without the guard, a
  * server is launched when its WAL is there, and the agent promotes it.
  *
+ * @param libraries returns those for the key of a base image
  * @param guarded whether servers load the guard, which protects commits (W8) and lets a server be held
  * @param defaults parameters for the servers of tenants
  */
@@ -39,8 +40,7 @@ record PostgresLauncher(
         ServerLogs logs,
         ComputeSettings settings,
         Optional<Cgroups> limits,
-        MemoryLimit memory,
-        LimitsLibrary writeLimits,
+        Function<String, ServerLibraries> libraries,
         boolean guarded,
         TlsFiles tls,
         Confinement confinement,
@@ -105,7 +105,13 @@ record PostgresLauncher(
             String image, Path directory, Map<String, String> parameters, boolean held, Consumer<String> log)
             throws IOException {
         PostgresProcess.Launch launch = new PostgresProcess.Launch(
-                programs(image), user, directory, environment(directory), parameters, held, log);
+                programs(image),
+                user,
+                directory,
+                libraries.apply(image).addTo(images.environment(directory), directory),
+                parameters,
+                held,
+                log);
         AllowedPaths access =
                 run.access(directory).and(images.access(image, directory)).reading(programs.libraries());
         PostgresProcess server = tls.start(confinement.apply(launch, access));
@@ -155,10 +161,6 @@ record PostgresLauncher(
 
     void removeLimits(GenerationSpec spec) {
         limits.ifPresent(groups -> groups.remove(groupName(spec)));
-    }
-
-    private Map<String, String> environment(Path pgdata) throws IOException {
-        return writeLimits.addTo(memory.addTo(images.environment(pgdata), pgdata), pgdata);
     }
 
     private Map<String, String> generationParameters(GenerationSpec spec, int port) throws IOException {

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.limit.LimitsLibrary;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.TenantLog;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -23,23 +25,21 @@ import java.util.stream.Stream;
  * The configuration files of a server, written whole: nothing is inherited from an image or an earlier run. What differs from
  * one generation to the next is who may connect; its port and its directories are settings it is started with.
  *
- * @param preloaded libraries, the guard first: paths, or names of PostgreSQL's own
+ * @param libraries returns those for the key of a base image
  */
 record ServerConfiguration(
-        ComputeSettings settings, OsUser user, List<String> preloaded, MemoryLimit memory, TlsFiles tls) {
-
-    /** Whether PostgreSQL counts what statements take. */
-    boolean countsStatements() {
-        return preloaded.contains(OwnerExtensions.STATISTICS);
-    }
+        ComputeSettings settings, OsUser user, Function<String, ServerLibraries> libraries, TlsFiles tls) {
 
     /** Writes what all servers of a node, a base image and a profile have in common. */
     void write(Path pgdata, String image, Profile profile) throws IOException {
-        write(pgdata, image, postgresqlConf(profile, preloaded));
+        write(pgdata, image, postgresqlConf(profile, libraries.apply(image), List.of()));
     }
 
     private void write(Path pgdata, String image, String postgresqlConf) throws IOException {
-        put(pgdata, "postgresql.conf", postgresqlConf + OwnerLibrary.settings(image));
+        put(
+                pgdata,
+                "postgresql.conf",
+                postgresqlConf + ImageKeys.majorOf(image).settings() + OwnerLibrary.settings(image));
         put(pgdata, "postgresql.auto.conf", "");
         put(pgdata, "standby.signal", "");
         LimitsLibrary.write(pgdata, WriteLimits.NONE, user);
@@ -48,9 +48,11 @@ record ServerConfiguration(
 
     /** Like {@link #write(Path, String, Profile)}, for a server with logical replication. */
     void writeLogical(Path pgdata, String image, Profile profile, PostgresBinaries programs) throws IOException {
-        List<String> libraries =
-                Stream.concat(preloaded.stream(), Stream.of(SlotLibrary.NAME)).toList();
-        write(pgdata, image, postgresqlConf(profile, libraries) + SlotLibrary.install(programs));
+        write(
+                pgdata,
+                image,
+                postgresqlConf(profile, libraries.apply(image), List.of(SlotLibrary.NAME))
+                        + SlotLibrary.install(programs));
     }
 
     /** Writes who may connect to a generation, as whom, and with which limits. */
@@ -76,7 +78,7 @@ record ServerConfiguration(
         user.writePrivate(pgdata.resolve(name), content.getBytes(StandardCharsets.UTF_8));
     }
 
-    private String postgresqlConf(Profile profile, List<String> libraries) {
+    private String postgresqlConf(Profile profile, ServerLibraries own, List<String> further) {
         String standbys = SafekeeperId.ALL.stream().map(SafekeeperId::value).collect(Collectors.joining(", "));
         return """
                 # Written by the agent for one generation. It sets the port and the directories at the start.
@@ -125,7 +127,7 @@ record ServerConfiguration(
                 # wal_keep_size keeps some more, so that a Safekeeper that lags a little need not ask a peer.
                 wal_level = replica
                 max_wal_senders = 10
-                # This also limits replication origins. Every server that replays this WAL must allow as many.
+                # On 17, this also limits replication origins. Every server that replays this WAL must allow as many.
                 max_replication_slots = 24
                 max_slot_wal_keep_size = -1
                 wal_keep_size = 128MB
@@ -172,23 +174,26 @@ record ServerConfiguration(
                 lc_time = 'C'
                 default_text_search_config = 'pg_catalog.english'
                 """.formatted(
-                quoteValue(settings.listenAddresses()),
-                quoteValue(tls.certificate().toString()),
-                quoteValue(tls.key().toString()),
-                quoteValue(tls.ca().toString()),
-                profile.maxConnections(),
-                profile.sharedBuffersMb(),
-                profile.workMemMb(),
-                memory.setting(profile),
-                profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
-                SafekeeperId.QUORUM,
-                standbys,
-                quoteValue(
-                        libraries.stream().map(ServerConfiguration::quoteWord).collect(Collectors.joining(", "))),
-                profile.maxWalSizeMb(),
-                profile.checkpointTimeout().toSeconds(),
-                countsStatements() ? "pg_stat_statements.save = off\npg_stat_statements.max = 2000" : "",
-                TenantLog.PREFIX);
+                        quoteValue(settings.listenAddresses()),
+                        quoteValue(tls.certificate().toString()),
+                        quoteValue(tls.key().toString()),
+                        quoteValue(tls.ca().toString()),
+                        profile.maxConnections(),
+                        profile.sharedBuffersMb(),
+                        profile.workMemMb(),
+                        own.memory().setting(profile),
+                        profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
+                        SafekeeperId.QUORUM,
+                        standbys,
+                        quoteValue(Stream.concat(own.preloaded().stream(), further.stream())
+                                .map(ServerConfiguration::quoteWord)
+                                .collect(Collectors.joining(", "))),
+                        profile.maxWalSizeMb(),
+                        profile.checkpointTimeout().toSeconds(),
+                        own.preloaded().contains(OwnerExtensions.STATISTICS)
+                                ? "pg_stat_statements.save = off\npg_stat_statements.max = 2000"
+                                : "",
+                        TenantLog.PREFIX);
     }
 
     /**

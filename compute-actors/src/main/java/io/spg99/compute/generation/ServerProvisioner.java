@@ -44,7 +44,8 @@ final class ServerProvisioner implements AutoCloseable {
             ServerLogs logs,
             GenerationCleanup cleanup,
             Executor blocking,
-            Profile spareProfile) {
+            Profile spareProfile,
+            Runnable chargeSpare) {
         this.run = run;
         this.images = images;
         this.configuration = configuration;
@@ -53,7 +54,7 @@ final class ServerProvisioner implements AutoCloseable {
         this.cleanup = cleanup;
         this.blocking = blocking;
         this.spareProfile = spareProfile;
-        this.spares = new SpareServers(run.spares(), this::launchSpare, cleanup::removeDirectory);
+        this.spares = new SpareServers(run.spares(), this::launchSpare, cleanup::removeDirectory, chargeSpare);
     }
 
     SpareServers spares() {

@@ -1,7 +1,9 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
@@ -10,23 +12,25 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.EnumSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A PostgreSQL server that waits, with its configuration read and its memory made, for a generation to take it: that part of
- * a start needs nothing of a database. One is kept ready for the image that was used last; it costs a process with its
- * shared memory.
+ * a start needs nothing of a database. For each major version in use, one is kept ready for the image that was used
+ * last. It costs a process with its shared memory.
  */
 final class SpareServers implements AutoCloseable {
 
@@ -57,15 +61,22 @@ final class SpareServers implements AutoCloseable {
     private final Path directory;
     private final Maker maker;
     private final Remover remover;
-    private final AtomicReference<@Nullable Spare> waiting = new AtomicReference<>();
+    private final Runnable charge;
+    private final Map<PostgresMajor, Spare> waiting = new ConcurrentHashMap<>();
+
+    /** The major versions that have had a spare server. Guarded by this. */
+    private final Set<PostgresMajor> used = EnumSet.noneOf(PostgresMajor.class);
+
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
             1, task -> Thread.ofPlatform().name("spare-servers").daemon().unstarted(task));
 
     /**
      * @param directory for its data directories, in the file system of the generations'; made when needed; others may have
      *                  servers there, too
+     * @param charge    reserves the memory of one more server, for each major version after the first
      */
-    SpareServers(Path directory, Maker maker, Remover remover) {
+    SpareServers(Path directory, Maker maker, Remover remover, Runnable charge) {
+        this.charge = charge;
         this.directory = directory;
         this.maker = maker;
         this.remover = remover;
@@ -79,7 +90,7 @@ final class SpareServers implements AutoCloseable {
      * @throws IOException if the directory could not be renamed
      */
     Optional<PostgresProcess> take(String image, PostgresBinaries programs, Path pgdata) throws IOException {
-        Spare spare = waiting.getAndSet(null);
+        Spare spare = waiting.remove(programs.major());
         refill(image, REFILL_DELAY);
         if (spare == null) {
             return Optional.empty();
@@ -108,9 +119,10 @@ final class SpareServers implements AutoCloseable {
         });
     }
 
-    /** Process id of the server that waits. */
-    Optional<Long> waiting() {
-        return Optional.ofNullable(waiting.get()).map(spare -> spare.server().pid());
+    /** Returns the process ID of the server that waits for this major version. */
+    Optional<Long> waiting(PostgresMajor major) {
+        return Optional.ofNullable(waiting.get(major))
+                .map(spare -> spare.server().pid());
     }
 
     private void make(String image) {
@@ -127,8 +139,12 @@ final class SpareServers implements AutoCloseable {
      * @throws IOException with PostgreSQL's reason, if the server does not start
      */
     synchronized void makeNow(String image) throws IOException {
-        if (waiting.get() != null) {
+        PostgresMajor major = ImageKeys.majorOf(image);
+        if (waiting.containsKey(major)) {
             return;
+        }
+        if (used.add(major) && used.size() > 1) {
+            charge.run();
         }
         // The directory must be exclusive, because removing it kills the processes that run in it.
         Path place = directory.resolve(UUID.randomUUID().toString());
@@ -136,7 +152,7 @@ final class SpareServers implements AutoCloseable {
             FileTree.makeOpen(directory);
             Spare spare = new Spare(image, place, maker.make(image, place));
             spare.server().held().toCompletableFuture().get(HELD_DEADLINE.toMillis(), TimeUnit.MILLISECONDS);
-            waiting.set(spare);
+            waiting.put(major, spare);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (IOException | ExecutionException e) {
@@ -162,17 +178,15 @@ final class SpareServers implements AutoCloseable {
         }
     }
 
-    /** Ends the waiting server and removes its files. Blocks, some milliseconds if all is well. */
+    /** Ends the waiting servers and removes their files. Blocks, some milliseconds if all is well. */
     @Override
     public void close() {
         Blocking.shutDown(
                 executor,
                 STOP_DEADLINE,
                 () -> LOG.warn("a spare server is still being prepared: directory={}", directory));
-        Spare spare = waiting.getAndSet(null);
-        if (spare != null) {
-            remove(spare);
-        }
+        PostgresMajor.ALL.forEach(
+                major -> Optional.ofNullable(waiting.remove(major)).ifPresent(this::remove));
         try {
             Files.deleteIfExists(directory);
         } catch (DirectoryNotEmptyException e) {

@@ -1,12 +1,14 @@
 package io.spg99.compute.generation;
 
 import com.typesafe.config.Config;
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.OwnerRules;
 import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -44,7 +46,8 @@ public final class WriterRules implements OwnerRules {
                 name,
                 image,
                 Profile.named(profile, config),
-                MemoryLimit.install(config.getBoolean("spg99.compute.limit-memory"), libraries));
+                MemoryLimit.install(
+                        config.getBoolean("spg99.compute.limit-memory"), ImageKeys.majorOf(image), libraries));
     }
 
     private final class Limited implements OwnerRules.Server {
@@ -63,10 +66,11 @@ public final class WriterRules implements OwnerRules {
 
         @Override
         public String settings() throws IOException {
+            PostgresMajor major = ImageKeys.majorOf(image);
             String preloaded = Stream.of(
-                            SocketLogin.library(standard),
-                            NativeLibrary.install(OwnerLibrary.NAME, libraries),
-                            NativeLibrary.install("spg99_lz4", libraries),
+                            NativeLibrary.install(SocketLogin.LIBRARY, major, libraries),
+                            NativeLibrary.install(OwnerLibrary.NAME, major, libraries),
+                            NativeLibrary.install("spg99_lz4", major, libraries),
                             memory.library())
                     .flatMap(Optional::stream)
                     .map(ServerConfiguration::listItem)

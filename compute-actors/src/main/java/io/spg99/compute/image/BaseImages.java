@@ -5,6 +5,7 @@ import io.spg99.storage.file.DurableFiles;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.file.Prepared;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
@@ -163,11 +164,21 @@ public final class BaseImages implements StartFiles, AutoCloseable {
     /** The same, with an added build only if {@code allowed} accepts its name. */
     public String ensureForNewDatabases(Predicate<String> allowed) throws IOException {
         Optional<String> added = builds.flatMap(all -> all.forNewDatabases(allowed));
-        if (added.isEmpty()) {
+        return added.isEmpty() ? ensure() : ensureFor(added.get());
+    }
+
+    /**
+     * Like {@link #ensure}, for the build of this name.
+     *
+     * @throws MissingBuildException if the node lacks it
+     */
+    public String ensureFor(String build) throws IOException {
+        PostgresBinaries programs =
+                builds.orElseThrow(() -> new MissingBuildException(build)).named(build);
+        if (programs.equals(binaries)) {
             return ensure();
         }
-        PostgresBinaries programs = builds.orElseThrow().named(added.get());
-        String key = ImageKeys.createdBy(key(programs), added.get());
+        String key = ImageKeys.createdBy(key(programs), build);
         if (!loaded.containsKey(key)) {
             loadFirst(key, Optional.of(programs));
         }

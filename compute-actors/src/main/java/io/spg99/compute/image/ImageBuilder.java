@@ -89,6 +89,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
     void initdb(Path pgdata) throws IOException {
         List<String> initdb = new ArrayList<>(List.of(binaries.program("initdb").toString(), "--pgdata=" + pgdata));
         initdb.addAll(INITDB);
+        initdb.addAll(binaries.major().initdbOptions());
         // Single-user mode reads it from the file that initdb writes. The image has no such file.
         initdb.add(PostgresBinaries.INITDB_WITHOUT_HUGE_PAGES);
         run("", initdb);
@@ -151,8 +152,8 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
             firstWal = in.readNBytes(FIRST_WAL);
         }
         WalFiles.SegmentHeader header = WalFiles.SegmentHeader.read(firstWal);
-        WalFiles.SegmentHeader expected =
-                new WalFiles.SegmentHeader(WalFiles.PAGE_MAGIC, 1, start, control.systemIdentifier(), segmentSize);
+        WalFiles.SegmentHeader expected = new WalFiles.SegmentHeader(
+                control.major().walMagic(), 1, start, control.systemIdentifier(), segmentSize);
         int recordLength = firstWal[WalFiles.LONG_HEADER] & 0xFF;
         if (!header.equals(expected) || recordLength != CHECKPOINT_RECORD) {
             throw new IOException("base image: unexpected WAL: expected=" + expected + " actual=" + header
@@ -161,8 +162,8 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
         return new ImageInfo(
                 key,
                 binaries.version(),
-                PgControl.CONTROL_VERSION,
-                PgControl.CATALOG_VERSION,
+                control.major().controlVersion(),
+                control.major().catalogVersion(),
                 control.systemIdentifier(),
                 segmentSize,
                 start,

@@ -1,5 +1,6 @@
 package io.spg99.compute.image;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,6 +39,11 @@ public final class ImageKeys {
     public static Optional<String> buildOf(String image) {
         Matcher build = BUILD.matcher(image);
         return build.matches() ? Optional.of(build.group(1)) : Optional.empty();
+    }
+
+    /** A key begins with the version of the PostgreSQL that made the image, and no timeline on it has another major. */
+    public static PostgresMajor majorOf(String image) {
+        return PostgresMajor.ofVersion(image.replace("pg", "")).orElse(PostgresMajor.BUNDLED);
     }
 
     static String createdBy(String key, String build) {

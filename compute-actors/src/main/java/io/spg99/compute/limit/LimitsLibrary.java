@@ -2,6 +2,7 @@ package io.spg99.compute.limit;
 
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -21,8 +22,13 @@ public record LimitsLibrary(Optional<Path> path) {
     /** The name of both the library and the file. */
     private static final String NAME = "spg99_limits";
 
+    /** Installs the library for the bundled major version. */
     public static LimitsLibrary install(Path libraries) throws IOException {
-        return new LimitsLibrary(NativeLibrary.install(NAME, libraries));
+        return install(PostgresMajor.BUNDLED, libraries);
+    }
+
+    public static LimitsLibrary install(PostgresMajor major, Path libraries) throws IOException {
+        return new LimitsLibrary(NativeLibrary.install(NAME, major, libraries));
     }
 
     /** Writes the file, which a server needs to start. A running server sees the change at once. Blocks. */

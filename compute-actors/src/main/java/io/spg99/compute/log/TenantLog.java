@@ -1,5 +1,6 @@
 package io.spg99.compute.log;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,8 +51,9 @@ public final class TenantLog {
     /** Ends of connections with the server, and logins of the Gateway that came too early: clients notice neither. */
     private static final Set<String> BEHIND_THE_GATEWAY = Set.of("57P01", "57P03", "28000", "3D000");
 
-    /** The postmaster's word of a process that crashed, or that the machine has killed for want of memory. */
-    private static final String CRASHED = "server process (PID ";
+    /** The postmaster reports with these words that a process has crashed, or was killed for lack of memory. */
+    private static final List<String> CRASHED =
+            PostgresMajor.ALL.stream().map(PostgresMajor::crashMessage).toList();
 
     /** The prefix of lines from our libraries to the agent, which tenants do not see. */
     private static final String PLATFORM = "spg99_";
@@ -166,7 +168,7 @@ public final class TenantLog {
 
     private static boolean concerns(String process, String code, String message) {
         return process.equals("postmaster")
-                ? message.startsWith(CRASHED)
+                ? CRASHED.stream().anyMatch(message::startsWith)
                 : TENANTS.contains(process)
                         && !BEHIND_THE_GATEWAY.contains(code)
                         && !message.startsWith(PLATFORM)

@@ -12,7 +12,8 @@ import java.util.zip.CRC32C;
 
 /**
  * The physical slot that keeps the catalog rows and the WAL which the stored slots need. It must exist before the first
- * session, because even a query removes dead rows. So the agent writes its file: ReplicationSlotOnDisk of PostgreSQL 17.
+ * session, because even a query removes dead rows. So the agent writes its file: ReplicationSlotOnDisk, which is the
+ * same in PostgreSQL 17 and 18.
  */
 public final class Keeper {
 

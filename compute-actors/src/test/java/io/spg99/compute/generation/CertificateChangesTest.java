@@ -9,6 +9,7 @@ import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.TestServers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -40,7 +41,9 @@ class CertificateChangesTest {
         TestDatabase.Run first = database.start(2, node);
         WriterAddress writer = first.configured().writer();
         node.requireServerStarts(database.image);
-        Optional<Long> spare = node.provisioner().spares().waiting();
+        Optional<Long> spare = node.provisioner()
+                .spares()
+                .waiting(TestServers.shared().binaries().major());
 
         TestCa next = new TestCa(database.platform.directory("next"), "next CA");
         TlsIdentity removed = TestCa.copy(next.issue(TlsIdentity.GATEWAY), database.platform.directory("removed"));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -204,7 +205,7 @@ class MemoryLimitTest {
 
     @Test
     void givenTheLimitIsOff_thenServersGetNeitherTheLibraryNorItsSetting() throws IOException {
-        MemoryLimit off = MemoryLimit.install(false, database.run);
+        MemoryLimit off = MemoryLimit.install(false, PostgresMajor.BUNDLED, database.run);
         assertEquals(Optional.empty(), off.library());
         assertEquals("", off.setting(Profile.L1));
         assertEquals(Map.of(), off.addTo(Map.of(), database.run));

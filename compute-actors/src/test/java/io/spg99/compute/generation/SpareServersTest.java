@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.postgres.PgControl;
+import io.spg99.testing.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,11 @@ class SpareServersTest {
 
     private static ProcessHandle waiting(ComputeNode node) {
         return await("a server waits")
-                .until(node.provisioner().spares()::waiting, Optional::isPresent)
+                .until(
+                        () -> node.provisioner()
+                                .spares()
+                                .waiting(TestServers.shared().binaries().major()),
+                        Optional::isPresent)
                 .flatMap(ProcessHandle::of)
                 .orElseThrow();
     }

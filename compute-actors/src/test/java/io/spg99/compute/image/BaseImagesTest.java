@@ -52,7 +52,11 @@ class BaseImagesTest {
         WalFiles.SegmentHeader header = WalFiles.SegmentHeader.read(one.firstWal());
         assertEquals(
                 new WalFiles.SegmentHeader(
-                        WalFiles.PAGE_MAGIC, 1, one.start(), one.systemIdentifier(), one.segmentSize()),
+                        platform.binaries().major().walMagic(),
+                        1,
+                        one.start(),
+                        one.systemIdentifier(),
+                        one.segmentSize()),
                 header);
         assertEquals(0, one.start().offset(one.segmentSize()));
         assertEquals(160, one.firstWal().length);

@@ -48,7 +48,10 @@ final class TestPostgres {
         this.owner = owner;
         Path files = servers.directory("gateway");
         certificates = issued.isPresent() ? issued.get() : GatewayCertificates.issue(files);
-        Optional<Path> library = reports ? NativeLibrary.install("spg99_session", files) : Optional.empty();
+        Optional<Path> library = reports
+                ? NativeLibrary.install(
+                        "spg99_session", TestServers.shared().binaries().major(), files)
+                : Optional.empty();
         Path data = servers.initdb("postgres", "--encoding=UTF8", "--locale=C");
         configure(data, library.map(Path::toString).orElse(""));
         server = servers.startOnFreePort(data, Map.of());

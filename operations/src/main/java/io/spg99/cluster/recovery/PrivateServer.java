@@ -51,7 +51,7 @@ final class PrivateServer {
             layFiles(workspace, objects, sealed, pgdata);
             PostgresBinaries programs =
                     workspace.images().programs(sealed.image()).orElse(workspace.binaries());
-            configure(user, pgdata, sockets);
+            configure(user, pgdata, settings(sockets) + programs.major().settings());
             SocketLogin.writeSecret(sockets, user);
             PostgresProcess.Launch launch = new PostgresProcess.Launch(
                     programs,
@@ -102,10 +102,10 @@ final class PrivateServer {
         workspace.user().ownTree(pgWal);
     }
 
-    private static void configure(OsUser user, Path pgdata, Path sockets) throws IOException {
+    private static void configure(OsUser user, Path pgdata, String settings) throws IOException {
         Map<String, String> files = Map.of(
                 "postgresql.conf",
-                settings(sockets),
+                settings,
                 "postgresql.auto.conf",
                 "",
                 "pg_hba.conf",

@@ -1,6 +1,5 @@
 package io.spg99.storage.confinement;
 
-import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.socket.SocketSecret;
@@ -10,11 +9,13 @@ import java.util.Optional;
 
 /** Makes a PostgreSQL server ask the clients of its Unix socket for a {@link SocketSecret}. All methods block. */
 public final class SocketLogin {
+    public static final String LIBRARY = "spg99_socket";
+
     private SocketLogin() {}
 
     /** Returns the library for {@code shared_preload_libraries}; empty if it was not built. */
     public static Optional<Path> library(PostgresBinaries binaries) throws IOException {
-        return NativeLibrary.install("spg99_socket", binaries.platformLibraries());
+        return binaries.platformLibrary(LIBRARY);
     }
 
     /** Gives the server's socket directory a new secret. Call it before the server listens. */

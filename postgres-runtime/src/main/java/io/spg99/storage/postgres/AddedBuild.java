@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An installation of PostgreSQL 17 that databases can run on.
+ * An installation of PostgreSQL that databases can run on.
  *
  * @param name    such as {@code 17-icu78-lz4}; installations with the same name sort and compress in the same way
  * @param version such as {@code 17.10}
@@ -23,11 +23,25 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
     private static final String CONTROL = ".control";
 
     /**
+     * Examines the oldest major version in {@code directory}.
+     *
      * @param user runs the servers
      * @throws IOException if the platform cannot use what is in {@code directory}; the message says why
      */
     public static AddedBuild examine(Path directory, OsUser user) throws IOException {
-        Installation installation = Installation.find(directory, user);
+        return of(Installation.find(directory, user));
+    }
+
+    /** Does the same for one major version, because a directory such as /usr can have several. */
+    public static AddedBuild examine(Path directory, PostgresMajor major, OsUser user) throws IOException {
+        return of(Installation.find(directory, major, user));
+    }
+
+    public PostgresMajor major() {
+        return PostgresMajor.ofVersion(version).orElseThrow();
+    }
+
+    private static AddedBuild of(Installation installation) throws IOException {
         Path root = installation.root();
         Set<String> extensions = new TreeSet<>();
         for (Path file : Installation.children(
@@ -50,7 +64,7 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
         Path trial = Files.createTempDirectory("spg99-");
         try {
             Files.setPosixFilePermissions(trial, PosixFilePermissions.fromString("rwxr-xr-x"));
-            PostgresBinaries binaries = InstalledPostgres.open(home, trial, user);
+            PostgresBinaries binaries = InstalledPostgres.open(home, major(), trial, user);
             if (!Files.readString(binaries.program("postgres"), StandardCharsets.ISO_8859_1)
                     .contains("libssl.so")) {
                 throw new IOException("the PostgreSQL in " + home + " was built without TLS");

@@ -2,6 +2,7 @@ package io.spg99.storage.postgres;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries.Layout;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,36 +17,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The files of an installed PostgreSQL 17 that has everything the platform needs.
+ * The files of an installed PostgreSQL that has everything the platform needs.
  *
  * @param root    the directory that the paths of {@code layout} start from
  * @param version for instance {@code 17.10}
  */
-record Installation(Path root, Layout layout, String version) {
+record Installation(Path root, Layout layout, String version, PostgresMajor major) {
 
     static final List<String> PROGRAMS = List.of("postgres", "initdb");
 
     /** A program takes some milliseconds to print its version or its directories. */
     static final Duration PROGRAM_DEADLINE = Duration.ofSeconds(20);
 
-    private static final int MAJOR = 17;
-
     private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) ((\\d+)\\S*)");
 
     private static final Pattern ICU = Pattern.compile("libicui18n\\.so\\.(\\d+)");
-
-    /** The programs and libraries of Debian's, Ubuntu's and PGDG's .deb packages are here. */
-    private static final String DEBIAN = "lib/postgresql/" + MAJOR;
-
-    /** PGDG's .rpm packages have everything here. */
-    private static final String PGDG = "pgsql-" + MAJOR;
-
-    private static final List<Layout> LAYOUTS = List.of(
-            new Layout(DEBIAN + "/bin", DEBIAN + "/lib", "share/postgresql/" + MAJOR),
-            Layout.PREFIX,
-            // conda-forge's packages, PGDG's .rpm packages, and a build from source with the default prefix.
-            new Layout("bin", "lib", "share"),
-            new Layout("bin", "lib", "share/postgresql"));
 
     /** Prints the first path of its input that the user cannot enter or read. Mode bits would miss access lists. */
     private static final String FIND_UNREADABLE = """
@@ -53,21 +39,41 @@ record Installation(Path root, Layout layout, String version) {
                 if [ -d "$path" ]; then [ -x "$path" ]; else [ -r "$path" ]; fi || { printf %s "$path"; break; }
             done""";
 
+    /** Finds the oldest major version that is in {@code home}, and otherwise fails as for the bundled one. */
+    static Installation find(Path home, OsUser user) throws IOException {
+        for (PostgresMajor major : PostgresMajor.ALL) {
+            if (Files.isDirectory(home) && has(root(home.toRealPath(), major), major)) {
+                return find(home, major, user);
+            }
+        }
+        return find(home, PostgresMajor.BUNDLED, user);
+    }
+
+    /** The first line of the initial catalog names its version, so this works even if the programs do not run. */
+    private static boolean has(Path root, PostgresMajor major) throws IOException {
+        Optional<Path> catalog = layout(root, major)
+                .map(layout -> root.resolve(layout.shared()).resolve("postgres.bki"))
+                .filter(Files::isReadable);
+        if (catalog.isEmpty()) {
+            return false;
+        }
+        try (BufferedReader lines = Files.newBufferedReader(catalog.get(), StandardCharsets.ISO_8859_1)) {
+            return ("# PostgreSQL " + major).equals(lines.readLine());
+        }
+    }
+
     /**
      * @param user runs the servers
      * @throws IOException if the platform cannot use what is in {@code home}; the message says why
      */
-    static Installation find(Path home, OsUser user) throws IOException {
+    static Installation find(Path home, PostgresMajor major, OsUser user) throws IOException {
         if (!Files.isDirectory(home) || !Files.isExecutable(home)) {
             throw new IOException(home + " is not a directory, or user " + OsUser.own() + " cannot enter it");
         }
-        Path root = root(home.toRealPath());
-        Optional<Layout> found = LAYOUTS.stream()
-                .filter(layout -> Files.exists(root.resolve(layout.libraries()).resolve("plpgsql.so"))
-                        && Files.exists(root.resolve(layout.shared()).resolve("postgres.bki")))
-                .findFirst();
+        Path root = root(home.toRealPath(), major);
+        Optional<Layout> found = layout(root, major);
         if (found.isEmpty()) {
-            throw new IOException("there is no PostgreSQL " + MAJOR + " in " + home + otherVersions(root)
+            throw new IOException("there is no PostgreSQL " + major + " in " + home + otherVersions(root, major)
                     + ": install its server, and name the directory that has its bin, lib and share");
         }
         Layout layout = found.get();
@@ -78,28 +84,48 @@ record Installation(Path root, Layout layout, String version) {
             }
         }
         requireReadable(root, layout, user);
-        String version = version(root.resolve(layout.programs()).resolve("postgres"), home, user);
-        requireContrib(root, layout, home);
-        return new Installation(root, layout, version);
+        String version = version(root.resolve(layout.programs()).resolve("postgres"), major, home, user);
+        requireContrib(root, layout, major, home);
+        return new Installation(root, layout, version, major);
+    }
+
+    /** The programs and libraries of Debian's, Ubuntu's and PGDG's .deb packages are here. */
+    private static String debian(PostgresMajor major) {
+        return "lib/postgresql/" + major;
+    }
+
+    private static Optional<Layout> layout(Path root, PostgresMajor major) {
+        return Stream.of(
+                        new Layout(debian(major) + "/bin", debian(major) + "/lib", "share/postgresql/" + major),
+                        Layout.PREFIX,
+                        // conda-forge's packages, PGDG's .rpm packages, and a build from source with the default
+                        // prefix.
+                        new Layout("bin", "lib", "share"),
+                        new Layout("bin", "lib", "share/postgresql"))
+                .filter(layout -> Files.exists(root.resolve(layout.libraries()).resolve("plpgsql.so"))
+                        && Files.exists(root.resolve(layout.shared()).resolve("postgres.bki")))
+                .findFirst();
     }
 
     /** People also name the directory of the programs, or that of one version, or /usr. */
-    private static Path root(Path named) {
+    private static Path root(Path named, PostgresMajor major) {
         Path directory = named.endsWith("bin") ? named.resolve("..").normalize() : named;
-        if (directory.endsWith(DEBIAN)) {
+        if (directory.endsWith(debian(major))) {
             return directory.resolve("../../..").normalize();
         }
-        return Files.isDirectory(directory.resolve(PGDG)) ? directory.resolve(PGDG) : directory;
+        // PGDG's .rpm packages have everything here.
+        Path rpm = directory.resolve("pgsql-" + major);
+        return Files.isDirectory(rpm) ? rpm : directory;
     }
 
     /** Debian has a directory for each major version, and {@code root} may be one of them. */
-    private static String otherVersions(Path root) throws IOException {
+    private static String otherVersions(Path root, PostgresMajor major) throws IOException {
         List<Path> candidates = new ArrayList<>(List.of(root));
         candidates.addAll(children(root.resolve("lib/postgresql")));
         String versions = candidates.stream()
                 .filter(directory -> Files.exists(directory.resolve("bin/postgres")))
                 .map(directory -> String.valueOf(directory.getFileName()))
-                .filter(name -> name.matches("[0-9.]+") && !name.equals(String.valueOf(MAJOR)))
+                .filter(name -> name.matches("[0-9.]+") && !name.equals(String.valueOf(major)))
                 .collect(Collectors.joining(", "));
         return versions.isEmpty() ? "" : ", only PostgreSQL " + versions;
     }
@@ -130,7 +156,7 @@ record Installation(Path root, Layout layout, String version) {
         }
     }
 
-    private static String version(Path program, Path home, OsUser user) throws IOException {
+    private static String version(Path program, PostgresMajor major, Path home, OsUser user) throws IOException {
         String output;
         try {
             output = Programs.run(user, List.of(program.toString(), "--version"), PROGRAM_DEADLINE);
@@ -143,20 +169,20 @@ record Installation(Path root, Layout layout, String version) {
         if (!version.find()) {
             throw new IOException("the PostgreSQL in " + home + " does not report its version: " + output.strip());
         }
-        if (!version.group(1).matches(MAJOR + "\\.\\d+")) {
-            throw new IOException("the PostgreSQL in " + home + " is " + version.group(1) + ", and must be " + MAJOR);
+        if (!version.group(1).matches(major + "\\.\\d+")) {
+            throw new IOException("the PostgreSQL in " + home + " is " + version.group(1) + ", and must be " + major);
         }
         return version.group(1);
     }
 
     /** The platform itself needs pg_stat_statements, and databases may use any other extension of contrib. */
-    private static void requireContrib(Path root, Layout layout, Path home) throws IOException {
+    private static void requireContrib(Path root, Layout layout, PostgresMajor major, Path home) throws IOException {
         for (String file : List.of(
                 layout.libraries() + "/pg_stat_statements.so",
                 layout.shared() + "/extension/pg_stat_statements.control")) {
             if (!Files.exists(root.resolve(file))) {
                 throw new IOException("the PostgreSQL in " + home + " lacks the contrib extensions (" + file
-                        + "): install them, for instance with the package postgresql" + MAJOR + "-contrib");
+                        + "): install them, for instance with the package postgresql" + major + "-contrib");
             }
         }
     }
@@ -183,14 +209,14 @@ record Installation(Path root, Layout layout, String version) {
     }
 
     String buildName() throws IOException {
-        return buildName(root.resolve(layout.programs()).resolve("postgres"));
+        return buildName(major, root.resolve(layout.programs()).resolve("postgres"));
     }
 
     /** The name says what stored data depends on: the major version, the version of ICU, and lz4. */
-    static String buildName(Path server) throws IOException {
+    static String buildName(PostgresMajor major, Path server) throws IOException {
         String program = Files.readString(server, StandardCharsets.ISO_8859_1);
         Matcher icu = ICU.matcher(program);
-        return MAJOR + (icu.find() ? "-icu" + icu.group(1) : "") + (program.contains("liblz4.so") ? "-lz4" : "");
+        return major + (icu.find() ? "-icu" + icu.group(1) : "") + (program.contains("liblz4.so") ? "-lz4" : "");
     }
 
     /** Returns the entries sorted by name; none if it is not a directory. */

@@ -9,9 +9,18 @@ public final class MissingBuildException extends IOException {
     private final String build;
 
     public MissingBuildException(String build) {
-        super(cause(build)
-                + ": the operator must run 'spg99 postgres add' on each node with the role compute or pageserver");
+        super(cause(build) + ": the operator must run '" + command(build)
+                + "' on each node with the role compute or pageserver");
         this.build = build;
+    }
+
+    /** Returns the command that adds a build of the same major version. */
+    public static String command(String build) {
+        return "spg99 postgres add"
+                + PostgresMajor.ofBuild(build)
+                        .filter(major -> major != PostgresMajor.BUNDLED)
+                        .map(major -> " --version " + major)
+                        .orElse("");
     }
 
     /** Returns the words with which the message begins. */

@@ -21,15 +21,22 @@ public final class NativeLibrary {
     private NativeLibrary() {}
 
     /**
-     * Writes a library to {@code directory}, under a name that changes with its content.
+     * Writes a program, or a library for the bundled major version, to {@code directory}, under a name that changes
+     * with its content.
      *
      * @param name {@code spg99_guard} for instance
      * @return its path; empty if it was not built, for want of a C compiler
      */
     public static Optional<Path> install(String name, Path directory) throws IOException {
+        return install(name, PostgresMajor.BUNDLED, directory);
+    }
+
+    /** Does the same with the library for the servers of this major version. */
+    public static Optional<Path> install(String name, PostgresMajor major, Path directory) throws IOException {
+        String version = major == PostgresMajor.BUNDLED ? "" : major + "/";
         byte[] content;
         try (InputStream in = NativeLibrary.class.getResourceAsStream(
-                "/native/" + PostgresBinaries.architecture() + "/" + name + ".so")) {
+                "/native/" + PostgresBinaries.architecture() + "/" + version + name + ".so")) {
             if (in == null) {
                 return Optional.empty();
             }

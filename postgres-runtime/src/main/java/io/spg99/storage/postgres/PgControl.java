@@ -12,15 +12,17 @@ import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
- * PostgreSQL's control file, {@code global/pg_control}, in the layout of PostgreSQL 17 on 64-bit little-endian machines
+ * PostgreSQL's control file, {@code global/pg_control}, in its layout on 64-bit little-endian machines
  * (catalog/pg_control.h): a struct with a CRC-32C behind it, padded to 8 kB.
  */
 public final class PgControl {
 
-    /** PG_CONTROL_VERSION of PostgreSQL 17. */
+    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#controlVersion} */
+    @Deprecated
     public static final int CONTROL_VERSION = 1700;
 
-    /** CATALOG_VERSION_NO of PostgreSQL 17. */
+    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#catalogVersion} */
+    @Deprecated
     public static final int CATALOG_VERSION = 202406281;
 
     /** MOCK_AUTH_NONCE_LEN. */
@@ -49,8 +51,6 @@ public final class PgControl {
     private static final int BLOCKS_PER_FILE = 220;
     private static final int WAL_BLOCK_SIZE = 224;
     private static final int SEGMENT_SIZE = 228;
-    private static final int NONCE = 256;
-    private static final int CRC = NONCE + NONCE_LENGTH;
 
     private static final int CHECKPOINT_RECORD = 120;
     private static final int RECORD_HEADER = 24;
@@ -67,7 +67,10 @@ public final class PgControl {
 
     private final ByteBuffer bytes;
 
-    private PgControl(ByteBuffer bytes) {
+    private final PostgresMajor major;
+
+    private PgControl(PostgresMajor major, ByteBuffer bytes) {
+        this.major = major;
         this.bytes = bytes;
     }
 
@@ -81,14 +84,20 @@ public final class PgControl {
         }
         int version = bytes.getInt(VERSION);
         int catalog = bytes.getInt(CATALOG);
-        if (version != CONTROL_VERSION || catalog != CATALOG_VERSION) {
-            throw new IOException("pg_control of another PostgreSQL version: file=" + file + " expected="
-                    + CONTROL_VERSION + "/" + CATALOG_VERSION + " actual=" + version + "/" + catalog);
-        }
-        if (bytes.getInt(CRC) != crc(bytes)) {
+        PostgresMajor major = PostgresMajor.ALL.stream()
+                .filter(known -> known.controlVersion() == version && known.catalogVersion() == catalog)
+                .findFirst()
+                .orElseThrow(() -> new IOException("pg_control of another PostgreSQL version: file=" + file
+                        + " expected=" + PostgresMajor.alternatives() + " actual=" + version + "/" + catalog));
+        PgControl control = new PgControl(major, bytes);
+        if (bytes.getInt(control.crcOffset()) != control.crc(bytes)) {
             throw new IOException("pg_control is damaged (checksum): file=" + file);
         }
-        return new PgControl(bytes);
+        return control;
+    }
+
+    public PostgresMajor major() {
+        return major;
     }
 
     public long systemIdentifier() {
@@ -170,12 +179,14 @@ public final class PgControl {
                     + " shutdownEnd=" + shutdownEnd() + " shutDown=" + isShutDown());
         }
         long checkpoint = start.value() + WalFiles.LONG_HEADER;
-        return new PgControl(copyTo(new byte[FILE_SIZE])
-                .putLong(CHECKPOINT, checkpoint)
-                .putLong(REDO, checkpoint)
-                .putInt(TIMELINE, 1)
-                .putInt(PREVIOUS_TIMELINE, 1)
-                .put(LIMITS, limits.bytes, LIMITS, LIMITS_LENGTH));
+        return new PgControl(
+                major,
+                copyTo(new byte[FILE_SIZE])
+                        .putLong(CHECKPOINT, checkpoint)
+                        .putLong(REDO, checkpoint)
+                        .putInt(TIMELINE, 1)
+                        .putInt(PREVIOUS_TIMELINE, 1)
+                        .put(LIMITS, limits.bytes, LIMITS, LIMITS_LENGTH));
     }
 
     /** For a result of {@link #beginningAt}: the WAL from the segment's start to the end of the checkpoint record. */
@@ -194,7 +205,7 @@ public final class PgControl {
         record.putInt(RECORD_CRC, (int) crc.getValue());
         Lsn start = checkpoint().segmentStart(segmentSize());
         return ByteBuffer.allocate(WalFiles.LONG_HEADER + CHECKPOINT_RECORD)
-                .put(new WalFiles.SegmentHeader(WalFiles.PAGE_MAGIC, timeline(), start, systemIdentifier, segmentSize())
+                .put(new WalFiles.SegmentHeader(major.walMagic(), timeline(), start, systemIdentifier, segmentSize())
                         .bytes())
                 .put(record)
                 .array();
@@ -224,9 +235,9 @@ public final class PgControl {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every Java has SHA-256", e);
         }
-        nonce.update(image.bytes.slice(NONCE, NONCE_LENGTH));
+        nonce.update(image.bytes.slice(image.major.nonceOffset(), NONCE_LENGTH));
         nonce.update(bytes.slice(SYSTEM_IDENTIFIER, Long.BYTES));
-        new PgControl(copyTo(new byte[FILE_SIZE]).putLong(TIME, bytes.getLong(CHECKPOINT_TIME)))
+        new PgControl(major, copyTo(new byte[FILE_SIZE]).putLong(TIME, bytes.getLong(CHECKPOINT_TIME)))
                 .writeAs(pgdata, systemIdentifier(), nonce.digest());
     }
 
@@ -239,8 +250,8 @@ public final class PgControl {
         byte[] content = new byte[FILE_SIZE];
         ByteBuffer changed = copyTo(content);
         changed.putLong(SYSTEM_IDENTIFIER, systemIdentifier);
-        changed.put(NONCE, nonce);
-        changed.putInt(CRC, crc(changed));
+        changed.put(major.nonceOffset(), nonce);
+        changed.putInt(crcOffset(), crc(changed));
         return content;
     }
 
@@ -248,9 +259,14 @@ public final class PgControl {
         return pgdata.resolve("global").resolve("pg_control");
     }
 
-    private static int crc(ByteBuffer bytes) {
+    /** The checksum follows the nonce, aligned like any integer. */
+    private int crcOffset() {
+        return Math.ceilDiv(major.nonceOffset() + NONCE_LENGTH, Integer.BYTES) * Integer.BYTES;
+    }
+
+    private int crc(ByteBuffer bytes) {
         CRC32C crc = new CRC32C();
-        crc.update(bytes.slice(0, CRC));
+        crc.update(bytes.slice(0, crcOffset()));
         return (int) crc.getValue();
     }
 }

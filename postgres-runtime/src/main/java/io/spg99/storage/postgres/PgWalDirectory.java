@@ -67,9 +67,14 @@ public record PgWalDirectory(
      */
     public void writeHead(Lsn from) throws IOException {
         if (from.isAfter(start)) {
-            WalFiles.SegmentHeader header = new WalFiles.SegmentHeader(
-                    WalFiles.PAGE_MAGIC, history.generationAt(start), start, systemIdentifier, segmentSize);
-            try (FileChannel channel = FileChannel.open(file(start), StandardOpenOption.WRITE)) {
+            try (FileChannel channel =
+                    FileChannel.open(file(start), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+                // Every page has the magic number of the major version that wrote it.
+                ByteBuffer page = ByteBuffer.allocate(WalFiles.LONG_HEADER);
+                channel.read(page, from.minus(start));
+                int magic = WalFiles.SegmentHeader.read(page.array()).magic();
+                WalFiles.SegmentHeader header = new WalFiles.SegmentHeader(
+                        magic, history.generationAt(start), start, systemIdentifier, segmentSize);
                 channel.write(header.bytes(), 0);
             }
         }
@@ -112,7 +117,7 @@ public record PgWalDirectory(
         ByteBuffer page = ByteBuffer.allocate(WalFiles.LONG_HEADER);
         channel.read(page, 0);
         WalFiles.SegmentHeader header = WalFiles.SegmentHeader.read(page.array());
-        if (header.magic() != WalFiles.PAGE_MAGIC
+        if (PostgresMajor.ofWalMagic(header.magic()).isEmpty()
                 || !header.address().equals(at)
                 || header.segmentSize() != segmentSize) {
             throw new IOException(

@@ -62,6 +62,16 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
         return !build.isEmpty();
     }
 
+    public PostgresMajor major() {
+        return PostgresMajor.ofVersion(version)
+                .orElseThrow(() -> new IllegalStateException("the platform does not know PostgreSQL " + version));
+    }
+
+    /** Installs one of the platform's libraries for this build's servers. Returns empty if it was not built. Blocks. */
+    public Optional<Path> platformLibrary(String name) throws IOException {
+        return NativeLibrary.install(name, major(), platformLibraries());
+    }
+
     private interface Source {
         void writeTo(Path empty) throws IOException;
     }
@@ -132,7 +142,7 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
         return new PostgresBinaries(home, version);
     }
 
-    /** Path of {@code postgres}, {@code initdb} or {@code pg_ctl}. */
+    /** Path of {@code postgres}, {@code initdb} or {@code pg_ctl}. An installed build also has those of an upgrade. */
     public Path program(String name) {
         return home.resolve(layout.programs()).resolve(name);
     }

@@ -79,7 +79,9 @@ public final class PostgresBuilds implements AutoCloseable {
             OsUser user)
             throws IOException {
         this.standard = standard;
-        this.standardName = standard.isInstalled() ? Installation.buildName(standard.program("postgres")) : BUNDLED;
+        this.standardName = standard.isInstalled()
+                ? Installation.buildName(standard.major(), standard.program("postgres"))
+                : BUNDLED;
         this.bundled = bundled;
         this.directories = directories;
         this.copies = copies.toAbsolutePath();
@@ -119,18 +121,24 @@ public final class PostgresBuilds implements AutoCloseable {
         return List.copyOf(added.values());
     }
 
-    /** Returns the added build that new databases get, or empty if they get the standard one. Blocks. */
+    /** Returns the added build that new databases of the bundled major version get, or empty for the standard one. Blocks. */
     public Optional<String> forNewDatabases() {
         return forNewDatabases(build -> true);
     }
 
     /** The same among the builds that {@code allowed} accepts. */
     public Optional<String> forNewDatabases(Predicate<String> allowed) {
-        if (standard.isInstalled()) {
-            return Optional.empty();
-        }
+        return standard.isInstalled() ? Optional.empty() : preferred(PostgresMajor.BUNDLED, allowed);
+    }
+
+    /** Returns the build of this major version that was added last, among those that {@code allowed} accepts. Blocks. */
+    public Optional<String> preferred(PostgresMajor major, Predicate<String> allowed) {
         refresh();
-        return added.keySet().stream().filter(allowed).findFirst();
+        return added.entrySet().stream()
+                .filter(build -> build.getValue().major() == major)
+                .map(Map.Entry::getKey)
+                .filter(allowed)
+                .findFirst();
     }
 
     /**

@@ -7,10 +7,11 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Names and headers of the files in {@code pg_wal} (access/xlog_internal.h of PostgreSQL 17). */
+/** Names and headers of the files in {@code pg_wal} (access/xlog_internal.h). */
 public final class WalFiles {
 
-    /** XLOG_PAGE_MAGIC of PostgreSQL 17. */
+    /** @deprecated this is the value of PostgreSQL 17; use {@link PostgresMajor#walMagic} */
+    @Deprecated
     public static final int PAGE_MAGIC = 0xD116;
 
     /** XLOG_BLCKSZ. */

@@ -159,7 +159,9 @@ final class Replay implements AutoCloseable {
         if (buffers == null) {
             buffers = ReplayBuffers.OF_NODE.take(walBytes, shared.settings().sharedBuffersMb());
         }
-        put("postgresql.conf", """
+        put(
+                "postgresql.conf",
+                """
                 # Written for one replay.
                 listen_addresses = ''
                 unix_socket_permissions = 0700
@@ -191,7 +193,9 @@ final class Replay implements AutoCloseable {
                 log_line_prefix = '[%%p] %%b '
                 log_timezone = 'UTC'
                 lc_messages = 'C'
-                """.formatted(generation, buffers.megabytes()) + ownSettings);
+                """.formatted(generation, buffers.megabytes())
+                        + programs.major().settings()
+                        + ownSettings);
         put("postgresql.auto.conf", "");
         put("pg_hba.conf", hba);
         put("pg_ident.conf", ident);

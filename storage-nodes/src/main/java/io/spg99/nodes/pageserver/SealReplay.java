@@ -9,7 +9,6 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.MissingBuildException;
-import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.readthrough.BlockRange;
@@ -174,8 +173,7 @@ record SealReplay(
         if (request.build().isEmpty()) {
             return List.of();
         }
-        return NativeLibrary.install("spg99_owner", replay.programs().platformLibraries()).stream()
-                .toList();
+        return replay.programs().platformLibrary("spg99_owner").stream().toList();
     }
 
     private long storeLogins(SealStatements.Kept kept) throws IOException {

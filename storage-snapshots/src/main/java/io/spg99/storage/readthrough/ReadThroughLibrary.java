@@ -1,9 +1,12 @@
 package io.spg99.storage.readthrough;
 
 import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /** The library that is preloaded into PostgreSQL. */
@@ -11,10 +14,10 @@ public final class ReadThroughLibrary {
 
     private static final String NAME = "spg99_readthrough";
 
-    private final Path path;
+    private final Map<PostgresMajor, Path> paths;
 
-    private ReadThroughLibrary(Path path) {
-        this.path = path;
+    private ReadThroughLibrary(Map<PostgresMajor, Path> paths) {
+        this.paths = paths;
     }
 
     /**
@@ -23,7 +26,11 @@ public final class ReadThroughLibrary {
      * @return empty if it was not built, for want of a C compiler: everything must be fetched before PostgreSQL starts then
      */
     public static Optional<ReadThroughLibrary> install(Path directory) throws IOException {
-        return NativeLibrary.install(NAME, directory).map(ReadThroughLibrary::new);
+        Map<PostgresMajor, Path> paths = new EnumMap<>(PostgresMajor.class);
+        for (PostgresMajor major : PostgresMajor.ALL) {
+            NativeLibrary.install(NAME, major, directory).ifPresent(path -> paths.put(major, path));
+        }
+        return paths.isEmpty() ? Optional.empty() : Optional.of(new ReadThroughLibrary(paths));
     }
 
     /**
@@ -31,9 +38,12 @@ public final class ReadThroughLibrary {
      * a server that is held does not do.
      *
      * @param shared as in {@link ReadThrough#prepare}
-     * @param pgdata where the server starts, as {@link io.spg99.storage.postgres.PostgresProcess} does
+     * @param pgdata where the server starts, as {@link io.spg99.storage.postgres.PostgresProcess} does; its {@code
+     *     PG_VERSION} selects the library
      */
     public Map<String, String> environment(Path shared, Path pgdata) throws IOException {
+        Path path = Objects.requireNonNull(
+                paths.get(PostgresMajor.ofDirectory(pgdata).orElse(PostgresMajor.BUNDLED)));
         return Map.of(
                 "LD_PRELOAD",
                 NativeLibrary.preloadEntry(NAME, path, pgdata),

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * Which blocks redo of some WAL will read: those that its records name, but for those that they bring whole or make anew. For reading
  * ahead only: PostgreSQL alone knows what redo does, and reads maps and other pages that no record names.
  *
- * <p>Layout (xlogrecord.h of PostgreSQL 17; little endian, not aligned), behind the 24 bytes of the record's header:
+ * <p>Layout (xlogrecord.h of PostgreSQL 17 and 18; little endian, not aligned), behind the 24 bytes of the record's header:
  *
  * <pre>
  * block   id u8 (0 to 32), fork and flags u8, length of its data u16;

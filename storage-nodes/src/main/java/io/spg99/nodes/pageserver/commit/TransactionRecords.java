@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * bytes of a record, because a commit record can have any length. A record that it cannot decode counts as
  * one of another kind.
  *
- * <p>Layout in PostgreSQL 17 (xlogrecord.h, xact.h, message.h; little endian):
+ * <p>Layout in PostgreSQL 17 and 18 (xlogrecord.h, xact.h, message.h; little endian):
  *
  * <pre>
  * data     [253, origin u16] [252, top-level xid u32] (255, length u8 | 254, length u32), main data

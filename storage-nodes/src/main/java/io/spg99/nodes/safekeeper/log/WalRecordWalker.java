@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.nio.ByteBuffer;
@@ -8,7 +9,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks the records in a stream of WAL (PostgreSQL 17) and knows where the last complete one ends. Checks what a reader
+ * Walks the records in a stream of WAL and knows where the last complete one ends. Checks what a reader
  * of PostgreSQL would check: page headers, the chain of previous-record pointers, every record's checksum. Any split of
  * the stream into pieces gives the same result.
  *
@@ -29,7 +30,6 @@ public final class WalRecordWalker {
     static final int PAGE = 8192;
     static final int SHORT_HEADER = 24;
     static final int LONG_HEADER = 40;
-    static final int MAGIC = 0xD116;
     static final int FIRST_IS_CONTRECORD = 0x0001;
     static final int LONG_PAGE = 0x0002;
     static final int OVERWRITE_CONTRECORD = 0x0008;
@@ -56,6 +56,9 @@ public final class WalRecordWalker {
         /** The record is complete and correct. Its end includes its padding. */
         void complete(ByteBuffer header, Lsn begin, Lsn end);
     }
+
+    /** That of the first page, or 0 before it. A timeline never changes its major version. */
+    private int magic;
 
     private final long systemIdentifier;
     private final int segmentSize;
@@ -240,7 +243,13 @@ public final class WalRecordWalker {
 
     private void checkPageHeader(Lsn page, int length) throws MalformedWalException {
         int info = Short.toUnsignedInt(pageHeader.getShort(2));
-        expect(page, "page magic", MAGIC, Short.toUnsignedInt(pageHeader.getShort(0)));
+        int actualMagic = Short.toUnsignedInt(pageHeader.getShort(0));
+        if (magic == 0) {
+            magic = PostgresMajor.ofWalMagic(actualMagic)
+                    .orElse(PostgresMajor.BUNDLED)
+                    .walMagic();
+        }
+        expect(page, "page magic", magic, actualMagic);
         expect(page, "unknown page flags", 0, info & ~ALL_FLAGS);
         expect(page, "flag of an aborted record", 0, info & OVERWRITE_CONTRECORD);
         expect(page, "flag of a long header", length == LONG_HEADER ? LONG_PAGE : 0, info & LONG_PAGE);

@@ -66,7 +66,7 @@ final class WalSession extends SimpleChannelInboundHandler<FrontendMessage> {
 
     /**
      * Version of the replication protocol spoken here, which has not changed since. Clients refuse servers newer than
-     * themselves and take older ones; the WAL itself is PostgreSQL 17's and says so in every page.
+     * themselves and take older ones; each page of the WAL names its own version.
      */
     private static final String SERVER_VERSION = "15.0";
 

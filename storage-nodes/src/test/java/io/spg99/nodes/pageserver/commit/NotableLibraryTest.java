@@ -64,7 +64,8 @@ class NotableLibraryTest {
     @BeforeAll
     static void start() throws Exception {
         TestServers servers = TestServers.shared();
-        Optional<Path> library = NativeLibrary.install("spg99_notable", servers.directory("native"));
+        Optional<Path> library =
+                NativeLibrary.install("spg99_notable", servers.binaries().major(), servers.directory("native"));
         assumeTrue(library.isPresent(), "spg99_notable was not built: install a C compiler");
         server = servers.startOnFreePort(
                 servers.initdb("admin", "--no-locale", "--encoding=UTF8", "--wal-segsize=1"),

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper.log;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -111,7 +112,7 @@ public final class FakeWal {
         ByteBuffer header = ByteBuffer.allocate(first ? WalRecordWalker.LONG_HEADER : WalRecordWalker.SHORT_HEADER)
                 .order(ByteOrder.LITTLE_ENDIAN);
         int info = (first ? WalRecordWalker.LONG_PAGE : 0) | (rest > 0 ? WalRecordWalker.FIRST_IS_CONTRECORD : 0);
-        header.putShort(0, (short) WalRecordWalker.MAGIC)
+        header.putShort(0, (short) PostgresMajor.BUNDLED.walMagic())
                 .putShort(2, (short) info)
                 .putInt(4, history.last().generation())
                 .putLong(8, page.value())

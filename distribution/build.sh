@@ -20,7 +20,7 @@ done
 
 debian_architecture=all
 if [ "$kind" = full ]; then
-    sh "$here/postgres.sh" "$here/target/postgres"
+    sh "$here/postgres.sh" "$here/target/postgres" 17
     case $(uname -m) in
         aarch64) debian_architecture=arm64 ;;
         *) debian_architecture=amd64 ;;

@@ -1,10 +1,11 @@
 #!/bin/sh
-# Makes the PostgreSQL build of the full packages: postgres.sh <work directory>. The result is <work directory>/build,
-# with the licences of all its conda packages. It is for the architecture of this machine.
+# Makes a PostgreSQL build for the full packages or the image: postgres.sh <work directory> <major version> [destination].
+# The result is <work directory>/build, with the licences of all its conda packages. It is for the architecture of this
+# machine. Its libraries look for their certificates and terminal descriptions in the destination.
 set -eu
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
 packages=$here/../cluster-config/src/main/resources/io/spg99/cluster/builds/packages.txt
-work=$1
+work=$1 server=postgresql=$2 destination=${3:-}
 environment=$work/environment
 build=$work/build
 
@@ -18,7 +19,8 @@ command -v micromamba >/dev/null || fail "the full build needs micromamba on the
 rm -rf "$work"
 mkdir -p "$work"
 # shellcheck disable=SC2046 # packages are words
-micromamba create --yes --quiet --prefix "$environment" --override-channels --channel conda-forge $(cat "$packages") >/dev/null
+micromamba create --yes --quiet --prefix "$environment" ${destination:+--relocate-prefix "$destination"} \
+    --override-channels --channel conda-forge "$server" $(cat "$packages") >/dev/null
 
 # field <name> <file>: a text of a package's record
 field() {
@@ -37,6 +39,6 @@ done
 # The records have paths of this machine. Their directory stays, because the platform knows conda's builds by it.
 rm -rf "$environment"/conda-meta/* "$environment/include" "$environment/man" "$environment/share/doc" \
     "$environment/share/man" "$environment/lib/pkgconfig" "$environment"/lib/*.a
-cp "$packages" "$environment/conda-meta/pinned"
+echo "$server" | cat - "$packages" >"$environment/conda-meta/pinned"
 mv "$environment" "$build"
 touch "$build"

@@ -414,22 +414,30 @@ class PostgresBuildsIT {
     void givenMicromamba_whenBuildsAreAddedAndListed_thenEachHasItsUse() throws Exception {
         Path other = directory.resolve("other-builds");
         Map<String, String> machine = Map.of(BuildDirectories.VARIABLE, other.toString());
-        String eighteen = InstalledTools.directory("postgres-18").toString();
+        Path clients = Files.createDirectories(directory.resolve("clients/bin"));
+        for (String program : List.of("pg_dump", "pg_restore")) {
+            Files.createSymbolicLink(
+                    clients.resolve(program),
+                    InstalledTools.directory("postgres-18/bin").resolve(program));
+        }
 
+        assertContains(
+                succeed(machine, "postgres", "add", "--version", "18", clients.toString()), "No server was added");
+        assertContains(succeed(machine, "postgres", "add", "--version", "18"), "An upgrade also needs programs of 17");
         succeed(machine, "postgres", "add");
-        succeed(machine, "postgres", "add", "--version", "18", eighteen);
         Exit refused = run(machine, "postgres", "add", StockBuilds.programs(15).toString());
 
         assertEquals(1, refused.code(), refused.output());
         assertContains(refused.output(), "there is no PostgreSQL 17");
         String listed = succeed(machine, "postgres", "list");
         for (String row : List.of(
-                "17-icu78-lz4 +17\\.\\d+ +new databases +vector ",
+                "17-icu78-lz4 +17\\.\\d+ +new databases on 17 +vector ",
+                "18-icu78-lz4 +18\\.\\d+ +new databases on 18 +vector ",
                 "- +18\\.\\d+ +import ",
                 "bundled +17\\.\\d+ +its ")) {
             assertTrue(listed.matches("(?s).*\n" + row + ".*"), listed);
         }
-        for (String entry : List.of("conda-forge-17", "client-18")) {
+        for (String entry : List.of("conda-forge-17", "conda-forge-18", "client-18")) {
             assertTrue(Files.isExecutable(other.resolve(entry).resolve("bin/pg_dump")), entry);
         }
     }

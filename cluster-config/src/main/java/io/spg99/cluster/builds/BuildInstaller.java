@@ -5,6 +5,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.AddedBuild;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.Programs;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -31,9 +32,6 @@ import java.util.stream.Stream;
  */
 public final class BuildInstaller {
 
-    private static final String CONDA = "conda-forge-17";
-    private static final String CONDA_WITH_POSTGIS = CONDA + "-postgis";
-
     private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d+[^\\s]*)");
     private static final Duration VERSION_DEADLINE = Duration.ofSeconds(20);
 
@@ -56,20 +54,49 @@ public final class BuildInstaller {
         this.progress = progress;
     }
 
-    /** Installs conda-forge's server, unless it is there, and makes it the preferred build. */
     public AddedBuild install(boolean postgis) throws IOException {
+        return install(PostgresMajor.BUNDLED, postgis);
+    }
+
+    /** Installs conda-forge's server, unless it is there, and makes it the preferred build of its major version. */
+    public AddedBuild install(PostgresMajor major, boolean postgis) throws IOException {
+        String plain = "conda-forge-" + major;
+        String spatial = plain + "-postgis";
         // Databases may use PostGIS by now.
-        boolean withPostgis = postgis || Files.exists(target().resolve(CONDA_WITH_POSTGIS));
-        String entry = withPostgis ? CONDA_WITH_POSTGIS : CONDA;
+        boolean withPostgis = postgis || Files.exists(target().resolve(spatial));
+        String entry = withPostgis ? spatial : plain;
         try (FileChannel file = lockFile()) {
             file.lock();
-            return add(entry, examine(environment(entry, CondaForge.server(withPostgis))));
+            return add(entry, examine(environment(entry, CondaForge.server(major, withPostgis)), Optional.of(major)));
         }
     }
 
-    /** Makes an installation of the system the preferred build. */
+    /** Makes the oldest server in a directory the preferred build of its major version. */
     public AddedBuild register(Path directory) throws IOException {
-        AddedBuild build = examine(directory);
+        return register(examine(directory, Optional.empty()));
+    }
+
+    /**
+     * Does the same for one major version.
+     *
+     * @return empty if only {@link #addClients} can use the directory, which is all that an import needs
+     */
+    public Optional<AddedBuild> register(Path directory, PostgresMajor major) throws IOException {
+        AddedBuild build;
+        try {
+            build = examine(directory, Optional.of(major));
+        } catch (UserError e) {
+            if (major == PostgresMajor.BUNDLED
+                    || clientHome(directory, major.number()).isEmpty()) {
+                throw e;
+            }
+            progress.accept("No server was added, because " + e.getMessage() + ".");
+            return Optional.empty();
+        }
+        return Optional.of(register(build));
+    }
+
+    private AddedBuild register(AddedBuild build) throws IOException {
         try (FileChannel file = lockFile()) {
             file.lock();
             return add("local" + build.home().toString().replaceAll("[^\\w.]+", "-"), build);
@@ -86,7 +113,9 @@ public final class BuildInstaller {
         try (FileChannel file = lockFile()) {
             file.lock();
             Path home = directory.isPresent()
-                    ? clientHome(directory.get().toAbsolutePath().normalize(), major)
+                    ? clientHome(directory.get(), major)
+                            .orElseThrow(
+                                    () -> new UserError("there are no pg_dump and pg_restore in " + directory.get()))
                     : environment(entry, List.of("postgresql=" + major));
             String version = clientVersion(home);
             if (!version.matches(major + "(\\D.*)?")) {
@@ -130,9 +159,11 @@ public final class BuildInstaller {
         return build;
     }
 
-    private AddedBuild examine(Path directory) {
+    private AddedBuild examine(Path directory, Optional<PostgresMajor> major) {
         try {
-            AddedBuild build = AddedBuild.examine(directory, user);
+            AddedBuild build = major.isPresent()
+                    ? AddedBuild.examine(directory, major.get(), user)
+                    : AddedBuild.examine(directory, user);
             build.requireWorking(user);
             return build;
         } catch (IOException e) {
@@ -174,13 +205,12 @@ public final class BuildInstaller {
     }
 
     /** People also name /usr, or the directory of the programs. */
-    private static Path clientHome(Path named, int major) {
+    private static Optional<Path> clientHome(Path named, int major) {
         return Stream.of("lib/postgresql/" + major, "pgsql-" + major, ".", "..")
-                .map(below -> named.resolve(below).normalize())
+                .map(below -> named.toAbsolutePath().resolve(below).normalize())
                 .filter(home -> Files.isExecutable(home.resolve("bin/pg_dump"))
                         && Files.isExecutable(home.resolve("bin/pg_restore")))
-                .findFirst()
-                .orElseThrow(() -> new UserError("there are no pg_dump and pg_restore in " + named));
+                .findFirst();
     }
 
     private static String clientVersion(Path home) throws IOException {

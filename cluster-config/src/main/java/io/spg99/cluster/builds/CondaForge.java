@@ -3,6 +3,7 @@ package io.spg99.cluster.builds;
 import io.spg99.cluster.input.UserError;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -19,14 +20,16 @@ final class CondaForge {
     private CondaForge() {}
 
     /**
-     * The server's packages, which distribution/postgres.sh reads too. ICU is pinned because its version is part of
+     * The server's packages. distribution/postgres.sh reads the same file. ICU is pinned because its version is part of
      * the build's name, and machines that install at different times must get the same build.
      */
-    static List<String> server(boolean postgis) {
-        return Stream.concat(
-                        ClassPathText.read(CondaForge.class, "packages.txt").lines(),
-                        postgis ? Stream.of("postgis") : Stream.empty())
-                .toList();
+    static List<String> server(PostgresMajor major, boolean postgis) {
+        List<String> packages = new ArrayList<>(List.of("postgresql=" + major));
+        ClassPathText.read(CondaForge.class, "packages.txt").lines().forEach(packages::add);
+        if (postgis) {
+            packages.add("postgis");
+        }
+        return packages;
     }
 
     /** Creates an environment, and replaces what an interrupted attempt has left. Blocks. */

@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.storage.postgres.LogNames;
+import io.spg99.storage.postgres.MissingBuildException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -127,9 +128,9 @@ final class DrainCheck {
                 .filter(usedBuilds.get()::contains)
                 .findFirst()
                 .map(build -> Result.blocked(("a database needs the PostgreSQL build %s, and no node that takes"
-                                + " databases has it: run 'spg99 postgres add' on another compute node, or move the"
+                                + " databases has it: run '%s' on another compute node, or move the"
                                 + " database with 'spg99 db set --postgres-build'")
-                        .formatted(build)));
+                        .formatted(build, MissingBuildException.command(build))));
     }
 
     private synchronized void onAnswer(Optional<Set<String>> used, Instant askedAt) {

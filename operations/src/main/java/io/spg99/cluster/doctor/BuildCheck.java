@@ -4,6 +4,7 @@ import io.spg99.storage.postgres.AddedBuild;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +61,8 @@ record BuildCheck(Target target, BuildDirectories directories) implements Check 
 
     Finding compare(AddedBuild build, String bundled) {
         String described = "the build %s in %s is PostgreSQL %s".formatted(build.name(), build.home(), build.version());
-        return minor(build.version()) < minor(bundled)
+        // The minor versions of two major versions cannot be compared.
+        return build.major() == PostgresMajor.BUNDLED && minor(build.version()) < minor(bundled)
                 ? warning(
                         "%s, which is older than the bundled %s and lacks its fixes".formatted(described, bundled),
                         "upgrade the installation with its package manager, and restart the node")

@@ -4,6 +4,7 @@ import io.spg99.compute.log.ShownText;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.object.BucketProbe;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PostgresBuilds;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -108,7 +109,8 @@ record NodeFaults(String node, HealthSettings settings) {
                 node,
                 build,
                 "%s lacks the PostgreSQL build %s, which a database needs".formatted(node, build),
-                "run 'spg99 postgres add' there; 'spg99 postgres list' shows the builds that it has");
+                "run '%s' there; 'spg99 postgres list' shows the builds that it has"
+                        .formatted(MissingBuildException.command(build)));
     }
 
     List<Fault> of(PostgresBuilds builds) {

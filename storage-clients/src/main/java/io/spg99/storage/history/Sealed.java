@@ -4,6 +4,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -14,6 +15,8 @@ import java.util.Optional;
  * @param preparedTransactions the identifiers of the first 100 prepared transactions that it has kept
  * @param storedBytes what object storage holds of the new timeline alone
  * @param sharedBytes the size of the layers of other timelines that it uses; an earlier release does not send it
+ * @param affectedIndexes after a major upgrade, the first 100 indexes that were not rebuilt although the new version
+ *     treats recently assigned letters differently
  */
 public record Sealed(
         String image,
@@ -22,10 +25,25 @@ public record Sealed(
         Optional<Instant> lastCommitAt,
         List<String> preparedTransactions,
         long storedBytes,
-        Optional<Long> sharedBytes) {
+        Optional<Long> sharedBytes,
+        List<String> affectedIndexes) {
 
     public Sealed {
         preparedTransactions = List.copyOf(preparedTransactions);
+        // An earlier release sends no list.
+        affectedIndexes = List.copyOf(Objects.requireNonNullElse(affectedIndexes, List.of()));
+    }
+
+    /** The seal was no upgrade. */
+    public Sealed(
+            String image,
+            TimelineBase base,
+            Lsn cut,
+            Optional<Instant> lastCommitAt,
+            List<String> preparedTransactions,
+            long storedBytes,
+            Optional<Long> sharedBytes) {
+        this(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, List.of());
     }
 
     public Sealed(
@@ -39,6 +57,11 @@ public record Sealed(
     }
 
     public Sealed withSharedBytes(long bytes) {
-        return new Sealed(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.of(bytes));
+        return new Sealed(
+                image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.of(bytes), affectedIndexes);
+    }
+
+    public Sealed withAffectedIndexes(List<String> indexes) {
+        return new Sealed(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, indexes);
     }
 }

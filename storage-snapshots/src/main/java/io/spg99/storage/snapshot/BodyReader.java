@@ -106,6 +106,10 @@ final class BodyReader {
         return bytes.remaining();
     }
 
+    boolean isAtEnd() {
+        return !bytes.hasRemaining();
+    }
+
     void requireEnd() {
         if (bytes.hasRemaining()) {
             throw new IllegalArgumentException("bytes left over: count=" + bytes.remaining());

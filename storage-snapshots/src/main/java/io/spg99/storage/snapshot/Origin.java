@@ -28,6 +28,7 @@ import java.util.Optional;
  * first WAL bytes, cut, 0 or 1 and the last commit's time, stored bytes
  * prepared transactions    count, then each in UTF-8
  * first manifest bytes     it has the timeline, the system identifier, the segment size, the image and the end
+ * affected indexes         only after a major upgrade that has any: count, then each in UTF-8
  * time                     seconds since 1970 in 8 bytes, nanoseconds
  * </pre>
  *
@@ -108,9 +109,11 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         out.number(sealed.lastCommitAt().isPresent() ? 1 : 0);
         sealed.lastCommitAt().ifPresent(time -> write(out, time));
         out.number(sealed.storedBytes());
-        out.number(sealed.preparedTransactions().size());
-        sealed.preparedTransactions().forEach(name -> out.bytes(name.getBytes(UTF_8)));
+        write(out, sealed.preparedTransactions());
         out.bytes(ManifestCodec.encode(first));
+        if (!sealed.affectedIndexes().isEmpty()) {
+            write(out, sealed.affectedIndexes());
+        }
         return Frames.withHeader(MAGIC, VERSION, Zstd.compress(out.toByteArray(), LEVEL));
     }
 
@@ -128,22 +131,34 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         Lsn cut = new Lsn(in.fixed());
         Optional<Instant> lastCommitAt = in.upTo(1) == 1 ? Optional.of(readTime(in)) : Optional.empty();
         long storedBytes = in.number();
-        List<String> prepared = new ArrayList<>();
-        for (int count = in.count(); count > 0; count--) {
-            prepared.add(readUtf8(in));
-        }
+        List<String> prepared = readNames(in);
         Manifest first;
         try {
             first = ManifestCodec.decode(key, in.bytes());
         } catch (CorruptSnapshotException e) {
             throw new IllegalArgumentException("its manifest cannot be read", e);
         }
+        List<String> indexes = in.isAtEnd() ? List.of() : readNames(in);
         in.requireEnd();
         Lsn start = first.end().plus(-firstWal.length);
         TimelineBase base =
                 new TimelineBase(first.timeline(), first.systemIdentifier(), first.segmentSize(), start, firstWal);
-        Sealed sealed = new Sealed(first.image(), base, cut, lastCommitAt, prepared, storedBytes);
+        Sealed sealed =
+                new Sealed(first.image(), base, cut, lastCommitAt, prepared, storedBytes).withAffectedIndexes(indexes);
         return new Origin(sealed, source, owner, madeAt, first);
+    }
+
+    private static void write(BodyWriter out, List<String> names) {
+        out.number(names.size());
+        names.forEach(name -> out.bytes(name.getBytes(UTF_8)));
+    }
+
+    private static List<String> readNames(BodyReader in) {
+        List<String> names = new ArrayList<>();
+        for (int count = in.count(); count > 0; count--) {
+            names.add(readUtf8(in));
+        }
+        return names;
     }
 
     private static void write(BodyWriter out, Instant time) {

@@ -8,6 +8,7 @@
 #include "spg99_postgres.h"
 
 /* The programs that start PostgreSQL, such as setpriv, load this library too, and have none of these symbols. */
+#pragma weak ActivePortal
 #pragma weak CheckRelationOidLockedByMe
 #pragma weak ClientConnectionLost
 #pragma weak CritSectionCount

@@ -22,6 +22,9 @@ PG_MODULE_MAGIC;
 /* The longest "$n" that replaces a constant. */
 #define PLACEHOLDER_BYTES 6
 
+/* A whole list of constants is replaced by "$n" and a comment. */
+#define LIST_PLACEHOLDER_BYTES (PLACEHOLDER_BYTES + 10)
+
 /* The part of a query string that is one statement. */
 typedef struct
 {
@@ -99,7 +102,7 @@ constant_length(core_yyscan_t scanner, const core_yy_extra_type *state, int offs
 
 /*
  * Cuts a statement where it has TEXT_BYTES once its constants are replaced, and forgets the constants behind the cut.
- * So an INSERT of one large value keeps its whole text. The cut never falls into a constant.
+ * So an INSERT of one large value keeps its whole text. The cut never falls into a constant or a replaced list.
  */
 static void
 cut_normalized(char *statement, Span span, JumbleState *jumble)
@@ -115,8 +118,10 @@ cut_normalized(char *statement, Span span, JumbleState *jumble)
     for (kept = 0; kept < jumble->clocations_count; kept++)
     {
         int offset = constants[kept].location - span.location;
+        int list_length = squashed_length(&constants[kept]);
+        int placeholder = list_length > 0 ? LIST_PLACEHOLDER_BYTES : PLACEHOLDER_BYTES;
 
-        if (offset < 0 || offset >= span.length || offset + PLACEHOLDER_BYTES > end)
+        if (offset < 0 || offset >= span.length || offset + placeholder > end)
         {
             if (offset >= 0 && offset < end)
                 end = offset;
@@ -124,7 +129,7 @@ cut_normalized(char *statement, Span span, JumbleState *jumble)
         }
         constants[kept].location = offset;
         if (kept == 0 || offset != constants[kept - 1].location)
-            end += constant_length(scanner, &state, offset) - PLACEHOLDER_BYTES;
+            end += (list_length > 0 ? list_length : constant_length(scanner, &state, offset)) - placeholder;
     }
     scanner_finish(scanner);
     jumble->clocations_count = kept;

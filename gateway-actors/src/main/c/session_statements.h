@@ -32,10 +32,14 @@ is_ascii(const char *text, size_t length)
 static const char *
 own_text(const PlannedStmt *planned, const char *query, size_t *length)
 {
-    const char *text = query + (planned->stmt_location > 0 ? planned->stmt_location : 0);
+    size_t start = planned->stmt_location > 0 ? (size_t) planned->stmt_location : 0;
+    size_t end = start + (planned->stmt_len > 0 ? (size_t) planned->stmt_len : strlen(query + start));
 
-    *length = planned->stmt_len > 0 ? (size_t) planned->stmt_len : strlen(text);
-    return text;
+    /* PostgreSQL 18 leaves out the comments before a statement. Those of the first one may be a hint, or DEFERRED. */
+    if (memchr(query, ';', start) == NULL)
+        start = 0;
+    *length = end - start;
+    return query + start;
 }
 
 /* pg_prepared_statements has the whole query for each statement in it. This sends the statement's own part. */

@@ -818,21 +818,7 @@ ENUM_TYPE(RTEKind);
 #define RTE_SUBQUERY 1
 #define RTE_CTE 6
 
-typedef struct
-{
-    char skipped_1[24];
-    RTEKind rtekind;
-    Oid relid;
-    bool inh;
-    char skipped_2[7];
-    unsigned int perminfoindex;
-    struct TableSampleClause *tablesample;
-    Query *subquery;
-    char skipped_3[80];
-    char *ctename;
-    unsigned int ctelevelsup;
-    MORE_FIELDS
-} RangeTblEntry;
+typedef struct RangeTblEntry RangeTblEntry;
 
 typedef struct
 {
@@ -2168,12 +2154,34 @@ static inline bool take_registered_worker(const char *function, BackgroundWorker
 /* Returns the parse tree of the replication command that this WAL sender is about to run. */
 static inline const Node *current_replication_command(void);
 
+/* Returns the expression of GROUP BY for which a column of this entry stands, or NULL for another kind of entry. */
+static inline const Node *grouped_expression(const RangeTblEntry *entry, int column);
+
+/* Returns the length of a whole list of constants that pg_stat_statements shows as one, or 0 for a single constant. */
+static inline int squashed_length(const LocationLen *constant);
+
+/* Makes a slot keep the WAL from this position on, and no older WAL. The caller holds the slot's mutex. */
+static inline void set_restart_position(ReplicationSlot *slot, XLogRecPtr position);
+
+/* The next three functions are called inside pread. They also work in programs that lack PostgreSQL's symbols. */
+
+/* Returns how much of InterruptHoldoffCount PostgreSQL has added just for this read. */
+static inline uint32_t holdoffs_of_read(uint32_t wait_event);
+
+/* Whether PostgreSQL has begun a critical section just for this read, which repeat_read can leave without an error. */
+static inline bool can_repeat_read(void);
+
+/* Makes PostgreSQL check for interrupts and then repeat such a read. The caller must return 0 from pread. */
+static inline void repeat_read(void);
+
 /*
  * It also defines these macros:
  *
  *    MAGIC_BLOCK              the value of Pg_magic_struct
  *    EXECUTOR_RUN_PARAMETERS  the parameters of ExecutorRun_hook
  *    EXECUTOR_RUN_ARGUMENTS   their names, for passing them on
+ *    SLOT_COLUMNS             the number of columns of pg_get_replication_slots(), which no header has
+ *    SLOT_INACTIVE_SINCE      the position of inactive_since among them
  */
 #include SPG99_VERSION_HEADER
 

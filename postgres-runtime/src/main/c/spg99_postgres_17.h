@@ -120,6 +120,22 @@ typedef struct
 #define AT_EnableTrigUser 44
 #define AT_DisableTrigUser 45
 
+struct RangeTblEntry
+{
+    char skipped_1[24];
+    RTEKind rtekind;
+    Oid relid;
+    bool inh;
+    char skipped_2[7];
+    unsigned int perminfoindex;
+    struct TableSampleClause *tablesample;
+    Query *subquery;
+    char skipped_3[80];
+    char *ctename;
+    unsigned int ctelevelsup;
+    MORE_FIELDS
+};
+
 struct PlannedStmt
 {
     char skipped_1[8];
@@ -284,6 +300,8 @@ extern int pq_getbytes(char *bytes, size_t length);
 #define MAGIC_BLOCK {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"}
 #define EXECUTOR_RUN_PARAMETERS QueryDesc *execution, ScanDirection direction, uint64_t count, bool once
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count, once
+#define SLOT_COLUMNS 19
+#define SLOT_INACTIVE_SINCE 15
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)
@@ -306,4 +324,43 @@ static inline const Node *
 current_replication_command(void)
 {
     return replication_parse_result;
+}
+
+static inline const Node *
+grouped_expression(const RangeTblEntry *entry, int column)
+{
+    (void) entry;
+    (void) column;
+    return NULL;
+}
+
+static inline int
+squashed_length(const LocationLen *constant)
+{
+    (void) constant;
+    return 0;
+}
+
+static inline void
+set_restart_position(ReplicationSlot *slot, XLogRecPtr position)
+{
+    slot->data.restart_lsn = position;
+}
+
+static inline uint32_t
+holdoffs_of_read(uint32_t wait_event)
+{
+    (void) wait_event;
+    return 0;
+}
+
+static inline bool
+can_repeat_read(void)
+{
+    return false;
+}
+
+static inline void
+repeat_read(void)
+{
 }

@@ -127,6 +127,26 @@ typedef struct
 #define AT_EnableTrigUser 43
 #define AT_DisableTrigUser 44
 
+#define RTE_GROUP 9
+
+struct RangeTblEntry
+{
+    char skipped_1[24];
+    RTEKind rtekind;
+    Oid relid;
+    bool inh;
+    char skipped_2[7];
+    unsigned int perminfoindex;
+    struct TableSampleClause *tablesample;
+    Query *subquery;
+    char skipped_3[80];
+    char *ctename;
+    unsigned int ctelevelsup;
+    char skipped_4[44];
+    List *groupexprs;
+    MORE_FIELDS
+};
+
 struct PlannedStmt
 {
     char skipped_1[8];
@@ -235,6 +255,35 @@ extern void *hash_seq_search(HASH_SEQ_STATUS *status);
 
 #define NUM_INDIVIDUAL_LWLOCKS 54
 #define WAIT_EVENT_DATA_FILE_EXTEND 0x0A000011
+#define WAIT_EVENT_DATA_FILE_READ 0x0A000015
+
+/*** storage/aio.h, storage/aio_internal.h ***/
+
+#define PGAIO_HCB_MD_READV 1
+
+typedef struct
+{
+    dlist_head dlist;
+    uint32_t count;
+} dclist_head;
+
+typedef struct
+{
+    char skipped_1[4];
+    uint8_t num_callbacks;
+    uint8_t callbacks[4];
+    char skipped_2[15];
+    dlist_node node;
+    MORE_FIELDS
+} PgAioHandle;
+
+typedef struct
+{
+    char skipped[304];
+    dclist_head in_flight_ios;
+} PgAioBackend;
+
+extern PgAioBackend *pgaio_my_backend __attribute__((weak));
 
 /*** replication/slot.h, replication/walsender_private.h, utils/memutils.h ***/
 
@@ -246,7 +295,8 @@ struct ReplicationSlot
     char skipped_1[8];
     TransactionId effective_catalog_xmin;
     ReplicationSlotPersistentData data;
-    char skipped_2[80];
+    char skipped_2[72];
+    XLogRecPtr last_saved_restart_lsn;
 };
 
 struct ReplicationSlotCtlData
@@ -293,6 +343,8 @@ extern int pq_getbytes(void *bytes, size_t length);
 #define MAGIC_BLOCK {sizeof(Pg_magic_struct), {1800, 100, 32, 64, true, "PostgreSQL"}, NULL, NULL}
 #define EXECUTOR_RUN_PARAMETERS QueryDesc *execution, ScanDirection direction, uint64_t count
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count
+#define SLOT_COLUMNS 20
+#define SLOT_INACTIVE_SINCE 16
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)
@@ -328,4 +380,62 @@ current_replication_command(void)
     replication_scanner_finish(scanner);
     CurrentMemoryContext = outer;
     return command;
+}
+
+static inline const Node *
+grouped_expression(const RangeTblEntry *entry, int column)
+{
+    return entry->rtekind == RTE_GROUP ? entry->groupexprs->elements[column - 1].ptr_value : NULL;
+}
+
+static inline int
+squashed_length(const LocationLen *constant)
+{
+    return constant->squashed ? constant->length : 0;
+}
+
+/* A slot also keeps the WAL from the position in its file. No server of ours starts from that file. */
+static inline void
+set_restart_position(ReplicationSlot *slot, XLogRecPtr position)
+{
+    slot->data.restart_lsn = position;
+    slot->last_saved_restart_lsn = position;
+}
+
+/* smgr.c holds interrupts around each read, and aio.c holds them again around a read into buffers. */
+static inline uint32_t
+holdoffs_of_read(uint32_t wait_event)
+{
+    if (wait_event != WAIT_EVENT_DATA_FILE_READ)
+        return 0;
+    return can_repeat_read() ? 2 : 1;
+}
+
+/* With io_method = sync, a process has an operation in flight only during its system call. */
+static inline PgAioHandle *
+operation_in_flight(void)
+{
+    if (&pgaio_my_backend == NULL || pgaio_my_backend == NULL || pgaio_my_backend->in_flight_ios.count != 1)
+        return NULL;
+    return (PgAioHandle *) ((char *) pgaio_my_backend->in_flight_ios.dlist.head.next - offsetof(PgAioHandle, node));
+}
+
+/* A read into buffers has two callbacks: first the buffer manager's, and then that of md.c. */
+static inline bool
+can_repeat_read(void)
+{
+    const PgAioHandle *operation = operation_in_flight();
+
+    return operation != NULL && operation->num_callbacks == 2 && operation->callbacks[1] == PGAIO_HCB_MD_READV;
+}
+
+/*
+ * Only the callback of md.c takes a read of no bytes for an error, so it is removed. The buffer manager then sees a
+ * short read: it leaves the buffers invalid, wakes their waiters, checks for interrupts, and reads what is missing. A
+ * server that was built with assertions would stop, because it expects at least one block.
+ */
+static inline void
+repeat_read(void)
+{
+    operation_in_flight()->num_callbacks--;
 }

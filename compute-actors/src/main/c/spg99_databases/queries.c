@@ -177,6 +177,7 @@ activity_column(const Node *node, const Level *level)
 {
     const Var *var = AS(Var, node);
     const RangeTblEntry *entry;
+    const Node *grouped;
     Level source;
 
     if (node->type != T_Var)
@@ -185,6 +186,9 @@ activity_column(const Node *node, const Level *level)
     entry = element_of(level->query->rtable, var->varno - 1);
     if (var->varattno == WHOLE_ROW || is_activity(entry))
         return var->varattno;
+    grouped = grouped_expression(entry, var->varattno);
+    if (grouped != NULL)
+        return activity_column(grouped, level);
     source = source_of(entry, level);
     if (source.query == NULL || source.query->commandType != CMD_SELECT)
         return NO_COLUMN;
@@ -383,15 +387,26 @@ dumps_roles(const RangeTblEntry *entry, Use use)
 
 /* Finds the owner in a use of pg_database that has got the siblings. */
 static bool
+is_listed_owner(const Node *node, const Level *level)
+{
+    const Var *var = AS(Var, node);
+    const RangeTblEntry *entry;
+    const Node *grouped;
+
+    if (node->type != T_Var)
+        return false;
+    level = enclosing(level, var->varlevelsup);
+    entry = element_of(level->query->rtable, var->varno - 1);
+    grouped = grouped_expression(entry, var->varattno);
+    if (grouped != NULL)
+        return is_listed_owner(grouped, level);
+    return var->varattno == OWNER_COLUMN && entry->relid == DatabaseRelationId && entry->rtekind == RTE_SUBQUERY;
+}
+
+static bool
 names_owner(const Node *left, const Node *right, Use use)
 {
-    const Var *var = AS(Var, right);
-    const RangeTblEntry *entry;
-
-    if (!is_column(left, use, ROLE_OID_COLUMN) || right->type != T_Var || var->varattno != OWNER_COLUMN)
-        return false;
-    entry = element_of(enclosing(&(Level){use.query, use.outer}, var->varlevelsup)->query->rtable, var->varno - 1);
-    return entry->relid == DatabaseRelationId && entry->rtekind == RTE_SUBQUERY;
+    return is_column(left, use, ROLE_OID_COLUMN) && is_listed_owner(right, &(Level){use.query, use.outer});
 }
 
 /* The entry keeps its relation's OID, as that of a view does, so PostgreSQL still checks the privileges on it. */

@@ -47,8 +47,9 @@ typedef struct
 static const char *const allowed_options[] = {
     "application_name", "channel_binding", "client_encoding", "connect_timeout", "dbname", "fallback_application_name",
     "gssencmode", "keepalives", "keepalives_count", "keepalives_idle", "keepalives_interval", "load_balance_hosts",
-    "options", "password", "require_auth", "ssl_max_protocol_version", "ssl_min_protocol_version", "sslcompression",
-    "sslmode", "sslnegotiation", "sslsni", "target_session_attrs", "tcp_user_timeout", "user"};
+    "max_protocol_version", "min_protocol_version", "options", "password", "require_auth", "ssl_max_protocol_version",
+    "ssl_min_protocol_version", "sslcompression", "sslmode", "sslnegotiation", "sslsni", "target_session_attrs",
+    "tcp_user_timeout", "user"};
 
 /* The arguments and the result of walrcv_connect. */
 typedef struct

@@ -31,7 +31,7 @@ static void
 set_horizons(ReplicationSlot *slot, XLogRecPtr restart, TransactionId catalog_xmin)
 {
     lock_slot(slot);
-    slot->data.restart_lsn = restart;
+    set_restart_position(slot, restart);
     slot->data.catalog_xmin = catalog_xmin;
     slot->effective_catalog_xmin = catalog_xmin;
     unlock_slot(slot);

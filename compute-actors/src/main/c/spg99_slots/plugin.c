@@ -96,7 +96,8 @@ stream_message(LogicalDecodingContext *context, ReorderBufferTXN *transaction, X
 void
 _PG_output_plugin_init(OutputPluginCallbacks *callbacks)
 {
-    const char *library = psprintf("$libdir/%s", MyReplicationSlot->data.plugin.data);
+    /* PostgreSQL 18 ignores the prefix $libdir, and would find this library again. */
+    const char *library = psprintf("%s/%s", pkglib_path, MyReplicationSlot->data.plugin.data);
 
     ((LogicalOutputPluginInit) load_external_function(library, __func__, true, NULL))(callbacks);
     plugin = *callbacks;

@@ -7,23 +7,21 @@
 #include "slots.h"
 #include "spg99_builtins.h"
 
-/* The columns of pg_get_replication_slots(). */
-#define COLUMNS 19
+/* The columns of pg_get_replication_slots() that are the same in all versions. */
 #define SLOT_NAME 1
 #define ACTIVE 6
 #define ACTIVE_PID 7
-#define INACTIVE_SINCE 15
 
 static PGFunction original;
 
 static HeapTuple
 as_shown(HeapTuple tuple, TupleDesc descriptor)
 {
-    const int changed[] = {ACTIVE, ACTIVE_PID, INACTIVE_SINCE};
+    const int changed[] = {ACTIVE, ACTIVE_PID, SLOT_INACTIVE_SINCE};
     const Datum changed_values[] = {true, (Datum) PostmasterPid, 0};
     const bool changed_nulls[] = {false, false, true};
-    Datum values[COLUMNS];
-    bool nulls[COLUMNS];
+    Datum values[SLOT_COLUMNS];
+    bool nulls[SLOT_COLUMNS];
 
     heap_deform_tuple(tuple, descriptor, values, nulls);
     if (values[ACTIVE - 1] != 0 || !is_platform_slot((const char *) values[SLOT_NAME - 1]))

@@ -42,6 +42,22 @@ static int agent = -1;
 static pid_t agent_owner; /* the process that opened it; a child must not use its parent's connection */
 static bool abandoned;    /* the reply to an abandoned request has not been read yet */
 
+/* The read that PostgreSQL is about to repeat. With a new time limit, regular interrupts would let it wait forever. */
+static struct
+{
+    const struct entry *entry;
+    uint32_t block;
+    int64_t left_ms;
+} postponed;
+
+static int64_t deadline_for(const struct entry *entry, uint32_t block)
+{
+    bool repeated = postponed.entry == entry && postponed.block == block;
+
+    postponed.entry = NULL;
+    return now_ms() + (repeated ? postponed.left_ms : limit_ms());
+}
+
 static void disconnect(void)
 {
     LIBC(close)(agent);
@@ -152,7 +168,7 @@ static enum outcome ask(struct request request, uint32_t *status, void *block, i
 
 /*
  * Returns 0 when the agent has fetched the blocks, and -1 with EIO if it fails or the deadline passes. If block is not
- * NULL, the agent may put the one block there instead, and the result is 1.
+ * NULL, the agent may put the one block there instead, and the result is 1. An interrupt may make it POSTPONED.
  */
 static int need(struct entry *entry, struct range range, void *block, int64_t deadline_ms, bool interruptible)
 {
@@ -174,8 +190,12 @@ static int need(struct entry *entry, struct range range, void *block, int64_t de
             disconnect();
         if (interruptible && is_interrupted())
         {
-            handle_interrupt();
-            continue;
+            if (handle_interrupt())
+                continue;
+            postponed.entry = is_cancel_pending() ? NULL : entry;
+            postponed.block = range.first;
+            postponed.left_ms = deadline_ms - now_ms();
+            return POSTPONED;
         }
         nap(nap_us);
         if (nap_us < 64000)
@@ -190,6 +210,7 @@ static int await_blocks(struct entry *entry, uint32_t first, uint32_t end, bool 
 {
     struct backoff backoff = {0};
     int64_t deadline_ms = 0;
+    int result;
 
     /* The caller needs the blocks in this file. The source has those of the base image too. */
     for (uint32_t block = first; block < end; block++)
@@ -197,7 +218,7 @@ static int await_blocks(struct entry *entry, uint32_t first, uint32_t end, bool 
     while (!check_readable(entry, first, end, &first))
     {
         if (deadline_ms == 0)
-            deadline_ms = now_ms() + limit_ms();
+            deadline_ms = deadline_for(entry, first);
         if (place_of(entry) == PLACE_GONE)
         {
             errno = EIO;
@@ -208,8 +229,8 @@ static int await_blocks(struct entry *entry, uint32_t first, uint32_t end, bool 
             if (wait_more(&backoff) != 0)
                 return -1;
         }
-        else if (need(entry, (struct range) {first, end}, NULL, deadline_ms, interruptible) != 0)
-            return -1;
+        else if ((result = need(entry, (struct range) {first, end}, NULL, deadline_ms, interruptible)) != 0)
+            return result;
         else if ((state_of(entry, first) & READABLE) == 0 && wait_more(&backoff) != 0)
             return -1;
     }
@@ -222,14 +243,14 @@ int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end)
     return await_blocks(entry, first, end, false);
 }
 
-/* Does not return if the statement is cancelled meanwhile; see interrupts.c. */
+/* If the statement is cancelled meanwhile, this returns POSTPONED or does not return; see interrupts.c. */
 int ensure_blocks_for_read(struct entry *entry, uint32_t first, uint32_t end)
 {
     return await_blocks(entry, first, end, true);
 }
 
-/* Asks for one missing block, with the results of need. Does not return if the statement is cancelled meanwhile. */
+/* Asks for one missing block, with the results of need. May not return if the statement is cancelled meanwhile. */
 int read_missing_block(struct entry *entry, uint32_t number, void *block)
 {
-    return need(entry, (struct range) {number, number + 1}, block, now_ms() + limit_ms(), true);
+    return need(entry, (struct range) {number, number + 1}, block, deadline_for(entry, number), true);
 }

@@ -6,13 +6,17 @@
  *
  * If ProcessInterrupts returns, it may have handled a barrier, which closes the file that is being read. So while a
  * barrier is pending, it is called only when it is certain not to return.
+ *
+ * Since version 18, PostgreSQL reads into its buffers in a critical section, where an error would be a PANIC. Such a
+ * read returns without a block instead. PostgreSQL then handles the interrupt itself, and reads again if the statement
+ * goes on.
  */
 #include <dlfcn.h>
 
 #include "readthrough.h"
 
 /* PostgreSQL's own variables. They are looked up, because the library is also loaded into other programs. */
-static const volatile int *interrupt_pending;
+static volatile int *interrupt_pending;
 static volatile int *cancel_pending;
 static const volatile int *die_pending;
 static const volatile int *client_lost;
@@ -21,7 +25,7 @@ static const int *transaction_timeout;
 static const volatile int *barrier_pending;
 static const volatile int *memory_report_pending;
 static uint32_t *const *wait_event;
-static const volatile uint32_t *holdoff;
+static volatile uint32_t *holdoff;
 static const volatile uint32_t *cancel_holdoff;
 static const volatile uint32_t *critical_sections;
 static const char *const *statement;
@@ -53,8 +57,10 @@ static bool runs_transactions(void)
 
 bool is_interrupted(void)
 {
+    if (!runs_transactions() || !find_postgres())
+        return false;
     /* PostgreSQL holds interrupts while it has a lightweight lock, and during a commit or an abort. */
-    if (!runs_transactions() || !find_postgres() || *holdoff != 0 || *critical_sections != 0)
+    if (*holdoff != holdoffs_of_read(**wait_event) || *critical_sections != (can_repeat_read() ? 1 : 0))
         return false;
     if (*die_pending || *client_lost || (*timeout_pending && *transaction_timeout > 0))
         return true;
@@ -68,12 +74,27 @@ bool is_interrupted(void)
     return *cancel_pending || (*interrupt_pending && !*barrier_pending && !*memory_report_pending);
 }
 
-/* Returns only if the read can go on. Must be called only after is_interrupted has returned true. */
-void handle_interrupt(void)
+/* The next two functions must be called only after is_interrupted has returned true. */
+
+bool is_cancel_pending(void)
+{
+    return *cancel_pending;
+}
+
+/* Returns true if the read can go on, and false if it must return 0 now. Otherwise it raises the interrupt's error. */
+bool handle_interrupt(void)
 {
     uint32_t closed_before = closed_files;
     uint32_t event = **wait_event;
+    uint32_t held = *holdoff;
 
+    if (can_repeat_read())
+    {
+        repeat_read();
+        *interrupt_pending = true;
+        return false;
+    }
+    *holdoff = 0;
     process_interrupts();
     /* A barrier has arrived just after the check. The caller's descriptor may be gone, so the statement must end. */
     if (closed_files != closed_before)
@@ -81,5 +102,7 @@ void handle_interrupt(void)
         *cancel_pending = true;
         process_interrupts();
     }
+    *holdoff = held;
     **wait_event = event;
+    return true;
 }

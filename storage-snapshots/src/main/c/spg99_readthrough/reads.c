@@ -74,7 +74,7 @@ ssize_t read_blocks(struct entry *entry, const struct io *io, struct scan *scan)
         int sent = read_missing_block(entry, range.first, io->buffer);
 
         if (sent < 0)
-            return -1;
+            return sent == POSTPONED ? 0 : -1;
         if (sent > 0)
         {
             look_ahead(scan, entry, range, far, missing);
@@ -90,11 +90,14 @@ ssize_t read_blocks(struct entry *entry, const struct io *io, struct scan *scan)
 
         if (!check_readable(entry, range.first, range.end, &obstacle))
         {
+            int result;
+
             if (read_image(entry, range, io))
                 return (ssize_t) io->length;
             hit = false;
-            if (ensure_blocks_for_read(entry, range.first, range.end) != 0)
-                return -1;
+            result = ensure_blocks_for_read(entry, range.first, range.end);
+            if (result != 0)
+                return result == POSTPONED ? 0 : -1;
             continue;
         }
         got = do_read(io);

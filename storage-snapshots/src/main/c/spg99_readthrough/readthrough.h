@@ -114,7 +114,8 @@ int wait_more(struct backoff *backoff);
 extern uint32_t closed_files;
 
 bool is_interrupted(void);
-void handle_interrupt(void);
+bool is_cancel_pending(void);
+bool handle_interrupt(void);
 
 /* paths.c */
 
@@ -149,6 +150,9 @@ bool any_missing(struct entry *entry, uint32_t first, uint32_t end);
 int cut_blocks(struct entry *entry, uint32_t first);
 
 /* agent.c */
+
+/* A wait for blocks has this result if an interrupt has ended it. The read must return 0; see interrupts.c. */
+#define POSTPONED (-2)
 
 void send_hint(struct entry *entry, uint32_t first, uint32_t count);
 int ensure_blocks(struct entry *entry, uint32_t first, uint32_t end);

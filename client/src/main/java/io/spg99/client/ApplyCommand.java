@@ -184,6 +184,7 @@ final class ApplyCommand {
                 return Optional.of(new Change(Kind.CREATE_DATABASE, name, settings.description(), list, body));
             }
             SettingsChange settings = SettingsChange.of(found, wanted.settings());
+            PostgresOptions.requireSame(found, settings.body());
             String path = list + Api.path(wanted.name());
             return Optional.of(settings.differences())
                     .filter(details -> !details.isEmpty())

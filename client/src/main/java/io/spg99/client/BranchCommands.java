@@ -25,11 +25,12 @@ final class BranchCommands {
                 .option("--reset", "If the branch exists, replace its data without asking, and apply the settings.")
                 .option("--at MOMENT", "The moment to copy: " + MOMENT + " (default: now).")
                 .option("--keep-passwords", KEEP_PASSWORDS);
-        return Watch.always(SettingOptions.addTo(PrepareOptions.addTo(command)))
+        return Watch.always(SettingOptions.addTo(PrepareOptions.addTo(PostgresOptions.addTo(command, "its parent's"))))
                 .examples(
                         "acme/shop preview",
                         "acme/shop pr-42 --reset --expires 12h",
                         "acme/shop staging --prepare mask.sql",
+                        "acme/shop trial --postgres 18",
                         "acme/shop preview --at '10 minutes ago' --expires 2d",
                         "acme/shop before --at '2026-12-26 14:05 Europe/Berlin'");
     }
@@ -50,10 +51,12 @@ final class BranchCommands {
         source.ifPresent(database -> HistoryRetention.requireKnown(call, database));
         Moment moment = Moment.of(call);
         Json body = SettingOptions.read(call).with("name", name.database()).with("from", from(call, parent, moment));
+        PostgresOptions.addTo(body, call, "--postgres");
         Optional<Json> existing = Optional.empty();
         Json made;
         if (RepeatedBranch.isWanted(call)) {
             existing = RepeatedBranch.existing(call, name);
+            existing.ifPresent(found -> PostgresOptions.requireSame(found, body));
             if (existing.isPresent() && call.has("--reset")) {
                 RepeatedBranch.reset(call, name, existing.get(), source, body.get("from"));
             }

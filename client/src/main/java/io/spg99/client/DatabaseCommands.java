@@ -27,7 +27,8 @@ final class DatabaseCommands {
             "ARCHIVE LAG (S)=archive_lag_seconds",
             "PARENT=parent",
             "EXPIRES=expires_at",
-            "IMPORT=import_status");
+            "IMPORT=import_status",
+            "POSTGRES=" + PostgresOptions.VERSION);
 
     /** The words of the Console and the manual for two states. */
     private static final Map<String, String> STATE_NAMES = Map.of("asleep", "stopped", "awake", "ready");
@@ -46,13 +47,15 @@ final class DatabaseCommands {
                         .option("--deleted", "List the deleted databases that can be undeleted.")
                         .option("--watch", WATCH)
                         .examples("", "acme --state ready", "--deleted"),
-                SettingOptions.addTo(Watch.optional(Command.of(
-                                "db create",
-                                "TENANT/DB",
-                                "Create a database. It starts at the first connection.",
-                                DatabaseCommands::create)))
+                SettingOptions.addTo(Watch.optional(PostgresOptions.addTo(
+                                Command.of(
+                                        "db create",
+                                        "TENANT/DB",
+                                        "Create a database. It starts at the first connection.",
+                                        DatabaseCommands::create),
+                                "the platform's")))
                         .option("--group GROUP", "Its Safekeeper group (default: the one with most room).")
-                        .examples("acme/shop", "acme/shop --size L2 --idle-timeout 10m"),
+                        .examples("acme/shop", "acme/shop --size L2 --idle-timeout 10m", "acme/shop --postgres 18"),
                 Command.of("db show", "TENANT/DB", "Show the state and settings of a database.", DatabaseCommands::show)
                         .option("--watch", WATCH)
                         .examples("acme/shop", "acme/shop -o json"),
@@ -222,6 +225,7 @@ final class DatabaseCommands {
     private static void create(Call call) {
         DatabaseName name = call.database();
         Json body = SettingOptions.read(call).with("name", name.database());
+        PostgresOptions.addTo(body, call, "--postgres");
         call.value("--group").ifPresent(group -> body.with(GroupCommands.FIELD, group));
         Json made = call.api().post(name.listPath(), body);
         call.say("Created %s. 'spg99 psql %s' connects to it.".formatted(name, name));

@@ -40,7 +40,8 @@ final class DatabaseSummary {
             "max_wal_rate",
             HistoryRetention.FIELD,
             "archive_lag_seconds",
-            "last_used_at");
+            "last_used_at",
+            PostgresOptions.VERSION);
 
     private static final String AWAKE_BECAUSE = "awake_because";
 

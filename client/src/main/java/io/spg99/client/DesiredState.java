@@ -206,10 +206,18 @@ record DesiredState(List<Tenant> tenants) {
 
     private static Map<String, Json> settings(Node database) {
         Map<String, Json> settings = new LinkedHashMap<>();
-        fields(database, DatabaseSetting.fieldsAnd("name"))
-                .forEach((field, node) -> DatabaseSetting.named(field)
-                        .filter(setting -> !isAbsent(setting, node))
-                        .ifPresent(setting -> settings.put(field, value(setting, node))));
+        Map<String, Node> fields = fields(database, DatabaseSetting.fieldsAnd("name", PostgresOptions.VERSION));
+        fields.forEach((field, node) -> DatabaseSetting.named(field)
+                .filter(setting -> !isAbsent(setting, node))
+                .ifPresent(setting -> settings.put(field, value(setting, node))));
+        Node version = fields.get(PostgresOptions.VERSION);
+        if (version != null && !isNothing(version)) {
+            String complaint =
+                    "%s must be %s, not '%s'".formatted(PostgresOptions.VERSION, PostgresOptions.RULE, text(version));
+            settings.put(
+                    PostgresOptions.VERSION,
+                    PostgresOptions.parse(text(version)).orElseThrow(() -> wrong(line(version), complaint)));
+        }
         return settings;
     }
 

@@ -21,6 +21,7 @@ final class Preflight {
         }
         api.find("/v2/keys/current").ifPresent(key -> changes.forEach(change -> checkRights(api, key, change)));
         checkPlan(api, changes);
+        checkVersions(api, changes);
         changes.stream()
                 .filter(change -> change.kind() == Kind.CREATE_DATABASE)
                 .map(change -> DatabaseName.parse(change.name()).tenant())
@@ -83,6 +84,15 @@ final class Preflight {
         if (!key.items("permissions").contains(Json.of(permission))) {
             throw api.forbidden("this API key lacks a permission: use one with " + permission)
                     .about(change.title());
+        }
+    }
+
+    private static void checkVersions(Api api, List<Change> changes) {
+        if (count(changes, Kind.CREATE_DATABASE) > 0) {
+            Json offered = api.find("/v2/database-settings").orElse(Json.NULL);
+            changes.stream()
+                    .filter(change -> change.kind() == Kind.CREATE_DATABASE)
+                    .forEach(change -> PostgresOptions.requireInstalled(offered, change.body()));
         }
     }
 

@@ -42,6 +42,9 @@ final class SettingValues {
 
     /** @param text the {@link Json#text} of a value */
     static String shown(String field, String text) {
+        if (field.equals(PostgresOptions.VERSION)) {
+            return text;
+        }
         DatabaseSetting setting = DatabaseSetting.named(field).orElseThrow();
         return setting.type() instanceof ByteLimit limit && !text.isEmpty()
                 ? Cells.bytes(Double.parseDouble(text)) + limit.suffix()

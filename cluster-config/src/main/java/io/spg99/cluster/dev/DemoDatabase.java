@@ -2,6 +2,7 @@ package io.spg99.cluster.dev;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.cluster.input.UserError;
 import io.spg99.lifecycle.catalog.Credentials;
 import java.io.IOException;
 import java.net.URI;
@@ -94,7 +95,13 @@ final class DemoDatabase {
     }
 
     private void post(String path, String name, String moreFields) throws IOException {
-        call("POST", path, "{\"name\":\"" + name + "\"" + moreFields + "}", CREATED, CONFLICT);
+        JsonNode answer = call("POST", path, "{\"name\":\"" + name + "\"" + moreFields + "}", CREATED, CONFLICT);
+        // A conflict can also mean that the default version of PostgreSQL is not installed.
+        if (!answer.has("id")
+                && !call("GET", path + "/" + name, "", OK, NOT_FOUND).has("id")) {
+            throw new UserError(
+                    "cannot create " + name + ": " + answer.findPath("message").asText());
+        }
     }
 
     private JsonNode call(String method, String path, String body, int... expected) throws IOException {

@@ -47,6 +47,14 @@ record ImageTimelines(
     }
 
     @Override
+    public CompletionStage<Base> make(TimelineId timeline, String build) {
+        return Blocking.run(blocking, () -> {
+            String image = images.ensureFor(build);
+            return new Base(image, images.newBase(image, timeline));
+        });
+    }
+
+    @Override
     public String buildOf(Base base) {
         return ImageKeys.buildOf(base.image()).orElse(installed.standardName());
     }

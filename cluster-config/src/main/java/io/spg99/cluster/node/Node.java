@@ -216,6 +216,7 @@ public final class Node {
         if (settings.has(Role.COMPUTE) || settings.has(Role.PAGESERVER)) {
             context.spawn(
                     StorageReporter.create(settings.name(), context.resources().meters()), "storage-reporter");
+            context.spawn(BuildReporter.create(context), "build-reporter");
         }
         watchForRecovery();
         if (settings.has(Role.CONTROL) && tls) {

@@ -9,6 +9,7 @@ import io.spg99.lifecycle.http.ClusterNodes.Changed;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
 import io.spg99.lifecycle.http.ComputeDisk;
+import io.spg99.lifecycle.operation.InstalledBuilds;
 import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -164,6 +165,15 @@ final class NodeList implements ClusterNodes {
     @Override
     public CompletionStage<List<NodeStorage>> storage() {
         return StorageReporter.askAll(system);
+    }
+
+    /** A drained node needs builds only for its Pageserver. */
+    @Override
+    public CompletionStage<InstalledBuilds> builds() {
+        return BuildReporter.askAll(system)
+                .thenApply(all -> new InstalledBuilds(
+                        all.filter(one -> one.pageserver() || !table.records().drained(one.node()))
+                                .toList()));
     }
 
     @Override

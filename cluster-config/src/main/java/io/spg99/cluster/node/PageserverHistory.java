@@ -2,20 +2,19 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.scrub.PageserverInspections;
 import io.spg99.cluster.system.TimelineDeletion;
+import io.spg99.lifecycle.operation.NodeBuilds;
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.pageserver.HistoryWork;
 import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.SnapshotForSeal;
 import io.spg99.nodes.pageserver.WalUploader;
-import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.integrity.IntegrityReport;
-import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The history work of this node's Pageserver. */
@@ -82,23 +80,8 @@ record PageserverHistory(
 
     @Override
     public Optional<Map<String, Set<String>>> builds() throws IOException {
-        installed.refresh();
-        Map<String, Set<String>> builds = new TreeMap<>();
-        for (String name : installed.names()) {
-            // Beside an installed build, the bundled one is not unpacked before a database needs it.
-            boolean packed =
-                    name.equals(PostgresBuilds.BUNDLED) && installed.standard().isInstalled();
-            builds.put(name, packed ? Set.of() : extensions(installed.named(name)));
-        }
-        return Optional.of(builds);
-    }
-
-    private static Set<String> extensions(PostgresBinaries build) throws IOException {
-        return FileTree.children(build.extensions()).stream()
-                .map(file -> file.getFileName().toString())
-                .filter(name -> name.endsWith(".control"))
-                .map(name -> name.substring(0, name.lastIndexOf('.')))
-                .collect(Collectors.toSet());
+        return Optional.of(BuildReporter.read(installed).stream()
+                .collect(Collectors.toMap(NodeBuilds.Build::name, NodeBuilds.Build::extensions)));
     }
 
     @Override

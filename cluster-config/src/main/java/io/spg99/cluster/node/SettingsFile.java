@@ -14,6 +14,7 @@ import io.spg99.compute.source.SourcePolicy;
 import io.spg99.gateway.login.AddressRanges;
 import io.spg99.lifecycle.database.DeletionPolicy;
 import io.spg99.lifecycle.operation.KeptLimit;
+import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.socket.PortRange;
 import java.io.IOException;
@@ -158,6 +159,11 @@ public final class SettingsFile {
                     }
                 });
         checkTls(file, settings, defaults);
+        try {
+            PostgresVersions.defaultIn(settings.withFallback(defaults));
+        } catch (IllegalArgumentException e) {
+            throw new UserError(file + ": " + e.getMessage());
+        }
         return settings;
     }
 

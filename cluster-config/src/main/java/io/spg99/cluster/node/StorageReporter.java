@@ -1,7 +1,5 @@
 package io.spg99.cluster.node;
 
-import static java.util.concurrent.CompletableFuture.completedStage;
-
 import io.micrometer.core.instrument.Measurement;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Statistic;
@@ -18,7 +16,6 @@ import java.util.stream.StreamSupport;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
@@ -64,25 +61,9 @@ final class StorageReporter {
 
     /** The reports of all nodes that answer in time, by name. */
     private static CompletionStage<Stream<Report>> reports(ActorSystem<?> system) {
-        return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
-                        system.receptionist(),
-                        replyTo -> Receptionist.find(KEY, replyTo),
-                        ANSWER_LIMIT,
-                        system.scheduler())
-                .thenCompose(listing -> {
-                    CompletionStage<Stream<Report>> all = completedStage(Stream.empty());
-                    for (ActorRef<Request> reporter : listing.getServiceInstances(KEY)) {
-                        all = all.thenCombine(ask(system, reporter), Stream::concat);
-                    }
-                    return all;
-                })
+        return Reporters.<Request, Report>askAll(system, KEY, Request::new, ANSWER_LIMIT)
                 .thenApply(all -> all.sorted(
                         Comparator.comparing(report -> report.storage().name())));
-    }
-
-    private static CompletionStage<Stream<Report>> ask(ActorSystem<?> system, ActorRef<Request> reporter) {
-        return AskPattern.<Request, Report>ask(reporter, Request::new, ANSWER_LIMIT, system.scheduler())
-                .handle((report, failure) -> failure == null ? Stream.of(report) : Stream.empty());
     }
 
     private static @Nullable ComputeDisk disk(String node, MeterRegistry meters) {

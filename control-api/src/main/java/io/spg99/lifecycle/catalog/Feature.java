@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -26,9 +28,19 @@ public record Feature(String name, Format format) {
     public static final Feature TENANT_LOCALE = new Feature("a tenant's locale", Format.V8);
 
     public static final Feature PATCHES = new Feature("patches in snapshots", Format.V9);
+    public static final Feature POSTGRES_18 = new Feature("PostgreSQL 18", Format.V10);
+    public static final Feature CHOSEN_BUILD = new Feature("the choice of a new database's build", Format.V10);
 
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
+
+    /** Returns what a timeline of this version needs, or empty if every release can run it. */
+    public static Optional<Feature> of(PostgresMajor version) {
+        return switch (version) {
+            case V17 -> Optional.empty();
+            case V18 -> Optional.of(POSTGRES_18);
+        };
+    }
 
     /**
      * Fails with a {@link CatalogConflict} while a node without the format is a member. Otherwise it raises the

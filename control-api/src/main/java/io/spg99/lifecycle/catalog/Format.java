@@ -25,7 +25,9 @@ public enum Format {
     V8(8, "reads-format-8", 15),
 
     /** A node without it would take a manifest with patches for damaged. */
-    V9(9, "reads-format-9", 16);
+    V9(9, "reads-format-9", 16),
+    /** A node without it would refuse the WAL of PostgreSQL 18, and would ignore the build of a new database. */
+    V10(10, "reads-format-10", 17);
 
     private final int number;
     private final String role;

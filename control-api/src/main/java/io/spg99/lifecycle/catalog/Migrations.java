@@ -34,7 +34,10 @@ final class Migrations {
      */
     static final int KEEPS_DELETED = 14;
 
-    static final int NEWEST = Format.V9.catalogVersion();
+    static final int NEWEST = Format.V10.catalogVersion();
+
+    /** Patches wait after the upgrade to this version. A later upgrade must not make them wait again. */
+    private static final int WITH_PATCHES = Feature.PATCHES.format().catalogVersion();
 
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
@@ -90,7 +93,7 @@ final class Migrations {
                     statement.execute(script("tenant-locales.sql"));
                     statement.execute(script("first-databases.sql"));
                     statement.execute(script("unshared-owners.sql"));
-                    statement.execute(script("upgrades.sql").formatted(NEWEST, version > 0));
+                    statement.execute(script("upgrades.sql").formatted(WITH_PATCHES, version > 0));
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");
@@ -106,13 +109,13 @@ final class Migrations {
                 format.catalogVersion());
     }
 
-    /** Returns whether this catalog was made by an earlier release, and first opened by this one less than that ago. */
+    /** Returns whether this catalog was made by a release without patches, and upgraded less than that ago. */
     static boolean wasUpgradedWithin(Connection connection, Duration time) throws SQLException {
         return one(
                 connection,
                 "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > now() - ? * interval '1 s')",
                 row -> row.getBoolean(1),
-                NEWEST,
+                WITH_PATCHES,
                 time.toSeconds());
     }
 

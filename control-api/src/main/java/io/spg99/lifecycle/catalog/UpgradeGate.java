@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -19,15 +20,19 @@ public final class UpgradeGate {
      */
     public static CompletionStage<Void> require(
             String feature, Supplier<List<String>> olderMembers, Supplier<CompletionStage<?>> raiseVersion) {
-        Runnable check = () -> {
-            List<String> older = olderMembers.get();
-            if (!older.isEmpty()) {
-                throw new CatalogConflict(feature + " cannot be used until the upgrade is complete: upgrade or stop the"
-                        + " nodes that run an older version (" + String.join(", ", older) + ")");
-            }
-        };
+        Runnable check = () -> whyNot(feature, olderMembers.get()).ifPresent(reason -> {
+            throw new CatalogConflict(reason);
+        });
         // The second check finds a node that joined, and read the old version, between the first check and the change.
         return CompletableFuture.runAsync(check, Runnable::run)
                 .thenCompose(checked -> raiseVersion.get().thenRun(check));
+    }
+
+    /** Returns the reason for users, if there are older members. */
+    public static Optional<String> whyNot(String feature, List<String> older) {
+        return older.isEmpty()
+                ? Optional.empty()
+                : Optional.of(feature + " cannot be used until the upgrade is complete: upgrade or stop the"
+                        + " nodes that run an older version (" + String.join(", ", older) + ")");
     }
 }

@@ -4,8 +4,11 @@ import com.typesafe.config.Config;
 import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.model.Limits;
+import io.spg99.lifecycle.operation.PostgresChoice;
+import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -132,6 +135,11 @@ public record ApiSettings(
         return setting == DatabaseSetting.IDLE_TIMEOUT ? IdleTimeout.format(idleTimeout) : setting.valueIn(defaults);
     }
 
+    PostgresMajor defaultVersion() {
+        return PostgresChoice.parse(defaults.getOrDefault(PostgresChoice.VERSION, ""))
+                .orElse(PostgresMajor.BUNDLED);
+    }
+
     boolean hasNodeSecret(HttpRequest request) {
         return nodeSecret.filter(secret -> secret.isIn(request)).isPresent();
     }
@@ -145,6 +153,7 @@ public record ApiSettings(
                     "spg99.lifecycle.lifecycle-actions must be enabled or disabled: actual=" + actions);
         }
         Map<String, String> defaults = new HashMap<>();
+        defaults.put(PostgresChoice.VERSION, PostgresVersions.defaultIn(root).toString());
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (root.hasPath(setting.defaultPath())) {
                 String text = root.getString(setting.defaultPath()).strip();

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.lifecycle.catalog.Format;
+import io.spg99.lifecycle.operation.InstalledBuilds;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -82,6 +83,11 @@ public interface ClusterNodes {
     /** One item for each node that uses object storage and answers in time. */
     default CompletionStage<List<NodeStorage>> storage() {
         return completedStage(List.of());
+    }
+
+    /** Asks each compute node and Pageserver. One that does not answer in time is left out. */
+    default CompletionStage<InstalledBuilds> builds() {
+        return completedStage(new InstalledBuilds(List.of()));
     }
 
     /** One item for each compute node that reports its disk in time. */

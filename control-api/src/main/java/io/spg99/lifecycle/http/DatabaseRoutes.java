@@ -19,6 +19,7 @@ import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.From;
 import io.spg99.lifecycle.operation.NewDatabase;
+import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.lifecycle.operation.Targets;
 import io.spg99.lifecycle.operation.Use;
@@ -38,9 +39,17 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 /** Databases: create, branch, list, describe, change, delete, start, stop, scale. */
 final class DatabaseRoutes {
 
-    private static final List<String> CHANGE = DatabaseSetting.fieldsAnd(From.NAME, Change.BUILD);
+    private static final List<String> CHANGE =
+            DatabaseSetting.fieldsAnd(From.NAME, Change.BUILD, PostgresChoice.VERSION);
     private static final List<String> CREATE = DatabaseSetting.fieldsAnd(
-            "name", "start_immediately", "initial_scale", From.NAME, ImportField.NAME, GroupRoutes.FIELD);
+            "name",
+            "start_immediately",
+            "initial_scale",
+            From.NAME,
+            ImportField.NAME,
+            GroupRoutes.FIELD,
+            Change.BUILD,
+            PostgresChoice.VERSION);
 
     /** The states by which the list can be filtered. */
     private static final List<Lifecycle> STATES = Arrays.stream(Lifecycle.values())
@@ -113,7 +122,8 @@ final class DatabaseRoutes {
                 FromField.read(body)
                         .<NewDatabase.Contents>map(NewDatabase.Branch::new)
                         .orElse(new NewDatabase.Empty(importSource)),
-                start);
+                start,
+                body.postgres());
     }
 
     /** The answer about a branch has its DSN, also if it existed already, because the first answer may have been lost. */
@@ -222,7 +232,8 @@ final class DatabaseRoutes {
                 request.header("If-Match")
                         .map(tags -> Arrays.stream(tags.split(",", -1))
                                 .map(String::strip)
-                                .toList()));
+                                .toList()),
+                body.postgresVersion());
     }
 
     private CompletionStage<HttpResponse> ensure(ApiRequest request) {

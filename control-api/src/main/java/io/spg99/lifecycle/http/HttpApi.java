@@ -5,6 +5,7 @@ import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.operation.DatabaseOperations;
 import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.lifecycle.operation.OperationServices;
+import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.role.RoleListener;
 import java.net.BindException;
@@ -84,7 +85,8 @@ public final class HttpApi {
                 settings::initialValue,
                 KeptLimit.from(config),
                 settings.requestTimeout(),
-                new Gateways(sql.system(), services.nodes())));
+                new Gateways(sql.system(), services.nodes()),
+                new PostgresVersions(settings.defaultVersion(), services.nodes()::builds)));
     }
 
     /** Those that {@code openapi.json} describes. */
@@ -130,7 +132,7 @@ public final class HttpApi {
                         new TimelineRoutes(services, settings, operations).routes(),
                         new QueryRoutes(services.catalog(), services.databases()).routes(),
                         new ProfileRoutes(config).routes(),
-                        new SettingRoutes(settings).routes(),
+                        new SettingRoutes(settings, services.nodes()).routes(),
                         new SubscriptionSourceRoutes(config).routes(),
                         sql.routes(),
                         sql.csvRoutes())

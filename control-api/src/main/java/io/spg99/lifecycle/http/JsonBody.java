@@ -6,7 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.operation.Change;
+import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.settings.Durations;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -203,6 +206,14 @@ final class JsonBody {
 
     Optional<Profile> profile(String field) {
         return text(field).map(parsed(field, Profile::parse, "must be one of " + Arrays.toString(Profile.values())));
+    }
+
+    Optional<PostgresMajor> postgresVersion() {
+        return value(PostgresChoice.VERSION, PostgresChoice::parse, "must be " + PostgresMajor.alternatives());
+    }
+
+    PostgresChoice postgres() {
+        return new PostgresChoice(postgresVersion(), text(Change.BUILD));
     }
 
     /** Reads a time in the future, or a duration from now. */

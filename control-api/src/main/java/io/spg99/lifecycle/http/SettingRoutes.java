@@ -1,10 +1,10 @@
 package io.spg99.lifecycle.http;
 
-import static java.util.concurrent.CompletableFuture.completedStage;
-
+import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
 /** Lists the settings of a database. The Console builds its form from them, and {@code apply} reads the defaults. */
-record SettingRoutes(ApiSettings platform) {
+record SettingRoutes(ApiSettings platform, ClusterNodes nodes) {
 
     List<Route> routes() {
         return List.of(Route.get("/v2/database-settings", this::list).forBranchKeys());
@@ -20,7 +20,14 @@ record SettingRoutes(ApiSettings platform) {
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         List<?> items = DatabaseSetting.ALL.stream().map(this::describe).toList();
-        return completedStage(Responses.ok(Map.of("items", items)));
+        return nodes.builds()
+                .thenApply(installed -> Responses.ok(Map.of(
+                        "items",
+                        items,
+                        PostgresChoice.VERSION,
+                        platform.defaultVersion().number(),
+                        "postgres_versions",
+                        installed.versions().stream().map(PostgresMajor::number).toList())));
     }
 
     private Map<String, Object> describe(DatabaseSetting setting) {

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -13,10 +14,26 @@ public sealed interface Change {
 
     Target target();
 
-    /** @param tags if present, the change applies only while the database has one of these {@linkplain SettingsTag tags} */
+    /**
+     * @param tags if present, the change applies only while the database has one of these {@linkplain SettingsTag tags}
+     * @param version if present, the database must have it already
+     */
     record Settings(
-            Target target, Map<DatabaseSetting, String> values, Optional<Build> build, Optional<List<String>> tags)
-            implements Change {}
+            Target target,
+            Map<DatabaseSetting, String> values,
+            Optional<Build> build,
+            Optional<List<String>> tags,
+            Optional<PostgresMajor> version)
+            implements Change {
+
+        public Settings(
+                Target target,
+                Map<DatabaseSetting, String> values,
+                Optional<Build> build,
+                Optional<List<String>> tags) {
+            this(target, values, build, tags, Optional.empty());
+        }
+    }
 
     /** @param alone whether the request names nothing else */
     record Build(String name, boolean alone) {}

@@ -6,6 +6,7 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.storage.postgres.PostgresMajor;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
@@ -46,6 +47,7 @@ record ChangeBuild(OperationServices services) {
     /** Locating the present first shows that the history works, before the writer is stopped. */
     CompletionStage<DatabaseReply> move(Caller caller, Found found, DatabaseView view, Change.Build build) {
         check(caller, build);
+        PostgresMajor.ofBuild(build.name()).ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
         return services.sources()
                 .locate(Action.BUILD_CHANGE, found.row(), Moment.NOW, NAME)
                 .thenCompose(source -> inUse(caller, found, view).thenCompose(used -> {

@@ -107,6 +107,7 @@ final class ChangeDatabase {
                 found,
                 view -> catalog.allowedAddresses().of(found.id()).thenCompose(allowed -> {
                     request.tags().ifPresent(tags -> SettingsTag.check(tags, view, allowed));
+                    request.version().ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
                     return request.build()
                             .filter(build -> !ChangeBuild.has(view, build))
                             .map(build -> new ChangeBuild(services).move(caller, found, view, build))

@@ -42,6 +42,9 @@ final class CreateBySql {
         UNION ALL SELECT WHERE NOT EXISTS (
             SELECT FROM pg_namespace n JOIN pg_init_privs ON objoid = n.oid WHERE nspname = 'public' AND nspacl = initprivs)""";
 
+    /** What the catalog notes as the creator of a maintenance database. */
+    static final Optional<String> BY_LOGIN = Optional.of("login");
+
     /** What the new database gets. */
     private record Wanted(
             NewDatabase request,
@@ -73,7 +76,7 @@ final class CreateBySql {
                 template(options.name().orElse(DatabaseNames.DEFAULT_TEMPLATE))
                         .thenCompose(template -> options.name().isPresent()
                                 ? completedStage(template)
-                                : unlessOnlyItsLocale(request, template))
+                                : unlessOnlyItsDefaults(request, template))
                         .thenCompose(template -> services.sharing()
                                 .requireMayCopy(session, template)
                                 .thenCompose(allowed -> services.sharing().limitsOf(session))
@@ -104,14 +107,16 @@ final class CreateBySql {
         });
     }
 
-    /** A tool's login may have created template1 long ago. While it is empty, it must not override a default locale. */
-    private CompletionStage<Optional<Entry>> unlessOnlyItsLocale(NewDatabase request, Optional<Entry> template) {
+    /** A tool's login may have created template1 long ago. While it is empty, it must not override a locale or a version. */
+    private CompletionStage<Optional<Entry>> unlessOnlyItsDefaults(NewDatabase request, Optional<Entry> template) {
         if (template.isEmpty()) {
             return completedStage(template);
         }
         return creations
                 .withDefaultLocale(caller, tenant, request)
                 .thenCompose(settings -> SessionRules.hasLocaleOf(template.get(), settings)
+                                && template.get().view().postgresVersion()
+                                        == services.builds().defaultFor(caller).number()
                         ? completedStage(template)
                         : services.inDatabase(tenant, template.get().spec(), session -> session.hasRows(CONTENTS))
                                 .thenApply(hasContents -> template.filter(entry -> hasContents)));
@@ -147,7 +152,7 @@ final class CreateBySql {
     private Wanted ofLogin(SiblingRows.Widest widest, NewDatabase request) {
         boolean isTemplate = request.target().database().equals(DatabaseNames.DEFAULT_TEMPLATE);
         // Several clients may log in at once, and each of them completes the same creation.
-        Attributes attributes = new Attributes(Optional.of("login"), isTemplate, true);
+        Attributes attributes = new Attributes(BY_LOGIN, isTemplate, true);
         return new Wanted(
                 with(request, lowerLimits(widest.limits(), services.defaultLimits())),
                 widest.addresses(),
@@ -193,16 +198,15 @@ final class CreateBySql {
 
     private CompletionStage<Created> add(Wanted wanted) {
         Optional<DatabaseRow> template = wanted.template().map(Entry::row);
+        CompletionStage<CreateDatabase.Planned> plan = template.isPresent()
+                ? creations.plan(caller, tenant, wanted.request(), template)
+                : creations.planEmpty(caller, tenant, wanted.request());
         // The roles are shared before the template is copied, which may be the database that has them.
-        return creations
-                .plan(caller, tenant, wanted.request(), template)
-                .thenCompose(planned -> services.sharing()
-                        .ofNew(caller, wanted.owner(), template)
-                        .thenCompose(roles -> withTemplate(
-                                        services,
-                                        roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()),
-                                        template)
-                                .thenCompose(spec -> store(wanted, spec, roles))));
+        return plan.thenCompose(planned -> services.sharing()
+                .ofNew(caller, wanted.owner(), template)
+                .thenCompose(roles -> withTemplate(
+                                services, roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
+                        .thenCompose(spec -> store(wanted, spec, roles))));
     }
 
     /** An older node ignores the setting, so it needs no format until a role is shared. */
@@ -214,7 +218,8 @@ final class CreateBySql {
             OperationServices services, DatabaseSpec spec, Optional<DatabaseRow> template) {
         return template.map(row -> services.sources()
                         .locate(Action.BRANCH, row, Moment.NOW, From.AT)
-                        .thenApply(source -> spec.withFrom(Copy.ofTemplate(source))))
+                        .thenApply(Copy::ofTemplate)
+                        .thenCompose(copy -> services.requireSupport(copy).thenApply(supported -> spec.withFrom(copy))))
                 .orElseGet(() -> completedStage(spec));
     }
 

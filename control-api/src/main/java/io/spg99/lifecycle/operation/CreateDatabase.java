@@ -35,7 +35,12 @@ final class CreateDatabase {
     private static final Delay LOOK_AGAIN = Delay.ofMillis(100);
 
     /** A database that is not stored yet. */
-    record Planned(DatabaseSpec spec, List<String> addresses) {}
+    record Planned(DatabaseSpec spec, List<String> addresses) {
+
+        Planned on(Optional<String> build) {
+            return new Planned(spec.withBuild(build), addresses);
+        }
+    }
 
     private final OperationServices services;
     private final Catalog catalog;
@@ -56,12 +61,14 @@ final class CreateDatabase {
                 .tenant(caller, request.target().tenant())
                 .thenCompose(tenant -> switch (request.contents()) {
                     case NewDatabase.Empty empty ->
-                        plan(caller, tenant, request, Optional.empty())
+                        planEmpty(caller, tenant, request)
                                 .thenCompose(planned -> addEmpty(planned, empty, request.start()));
                     case NewDatabase.Branch branch -> branch(caller, tenant, request, branch.from());
                     case NewDatabase.Adopted adopted ->
                         plan(caller, tenant, request, Optional.empty())
-                                .thenCompose(planned -> addBranch(caller, planned, adopted.timeline(), false));
+                                .thenCompose(planned -> services.requireSupport(adopted.timeline())
+                                        .thenCompose(
+                                                supported -> addBranch(caller, planned, adopted.timeline(), false)));
                     case NewDatabase.Template template ->
                         new CreateBySql(services, this, caller, tenant).create(request, template);
                 });
@@ -69,6 +76,7 @@ final class CreateDatabase {
 
     private static void requireRights(Caller caller, ApiKey key, NewDatabase request) {
         BranchKeyRules.requireSettings(key, request.settings().keySet());
+        request.postgres().build().ifPresent(build -> BranchKeyRules.requireField(key, Change.BUILD));
         if (request.contents() instanceof NewDatabase.Adopted) {
             Rights.requireGlobal(caller, "only a global API key can adopt a timeline");
         }
@@ -81,6 +89,12 @@ final class CreateDatabase {
                             + "\": use one with scope account",
                     Map.of("scope", key.scope().word()));
         }
+    }
+
+    CompletionStage<Planned> planEmpty(Caller caller, Tenant tenant, NewDatabase request) {
+        return plan(caller, tenant, request, Optional.empty())
+                .thenCompose(planned ->
+                        services.builds().forEmpty(caller, request.postgres()).thenApply(planned::on));
     }
 
     /** Checks the settings and chooses the Safekeeper group. It stores nothing. */
@@ -145,17 +159,18 @@ final class CreateDatabase {
                 .thenCompose(parent -> BranchKeyRules.forBranch(
                                 catalog, caller.apiKey().orElseThrow(), parent, asked)
                         .thenCompose(from -> plan(caller, tenant, request, Optional.of(parent))
-                                .thenCompose(planned -> copy(caller, planned, parent, from, request.start()))));
+                                .thenCompose(planned -> copy(caller, planned, parent, from, request))));
     }
 
     private CompletionStage<Created> copy(
-            Caller caller, Planned planned, DatabaseRow parent, From from, boolean start) {
+            Caller caller, Planned planned, DatabaseRow parent, From from, NewDatabase request) {
         return services.sources()
                 .locate(Action.BRANCH, parent, from.moment(), From.AT)
                 .thenCompose(source -> {
                     Copy copy = from.copyOf(source);
                     return services.requireSupport(copy)
-                            .thenCompose(supported -> addBranch(caller, planned, copy, start))
+                            .thenCompose(supported -> services.builds().forBranch(source, request.postgres()))
+                            .thenCompose(build -> addBranch(caller, planned.on(build), copy, request.start()))
                             .thenApply(made -> new Created(
                                     made.spec(), made.applied().from(Sources.shown(source, from.moment())), true));
                 });
@@ -211,17 +226,7 @@ final class CreateDatabase {
                                         services.requestTimeout().dividedBy(4))
                                 .thenCompose(found -> found.isPresent()
                                         ? changeExisting(caller, found.get(), request, otherwise)
-                                        : createMissing(caller, request, otherwise))));
-    }
-
-    private CompletionStage<Created> createMissing(Caller caller, NewDatabase request, Change.Settings otherwise) {
-        if (otherwise.build().isPresent()) {
-            throw Refused.badField(
-                    Change.BUILD,
-                    "a new database gets the build that was added last: create it without \"" + Change.BUILD
-                            + "\", and then move it");
-        }
-        return create(caller, request);
+                                        : create(caller, request))));
     }
 
     /** An existing branch is not reset. */

@@ -17,9 +17,20 @@ public record NewDatabase(
         Map<DatabaseSetting, String> settings,
         Optional<SafekeeperGroup> group,
         Contents contents,
-        boolean start) {
+        boolean start,
+        PostgresChoice postgres) {
 
     public static final String GROUP = "safekeeper_group";
+
+    /** The request names no version and no build. */
+    public NewDatabase(
+            Target target,
+            Map<DatabaseSetting, String> settings,
+            Optional<SafekeeperGroup> group,
+            Contents contents,
+            boolean start) {
+        this(target, settings, group, contents, start, PostgresChoice.NONE);
+    }
 
     public sealed interface Contents {}
 

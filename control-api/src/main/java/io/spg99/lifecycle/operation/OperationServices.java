@@ -3,11 +3,13 @@ package io.spg99.lifecycle.operation;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.netty.util.NetUtil;
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.Tenant;
+import io.spg99.lifecycle.catalog.UpgradeGate;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.Histories;
@@ -18,6 +20,7 @@ import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.role.RoleServers;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.thread.Delay;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -50,7 +53,8 @@ public record OperationServices(
         Function<DatabaseSetting, String> initialValue,
         KeptLimit keptLimit,
         Duration requestTimeout,
-        DatabaseClients clients) {
+        DatabaseClients clients,
+        PostgresVersions versions) {
 
     /** PostgreSQL waits as long for the other sessions of a database to end. */
     static final Duration CLIENTS_LIMIT = Duration.ofSeconds(5);
@@ -95,11 +99,16 @@ public record OperationServices(
                 initialValue,
                 keptLimit,
                 requestTimeout,
-                DatabaseClients.UNKNOWN);
+                DatabaseClients.UNKNOWN,
+                PostgresVersions.ONLY_BUNDLED);
     }
 
     OtherSessions otherSessions() {
         return new OtherSessions(this);
+    }
+
+    BuildRules builds() {
+        return new BuildRules(this);
     }
 
     Targets targets() {
@@ -139,9 +148,20 @@ public record OperationServices(
         return feature.require(catalog, membersWithout);
     }
 
-    /** Fails while the cluster has a node that would ignore the preparation. */
+    /** Returns why {@link #require} would fail, and records nothing. */
+    Optional<String> whyNot(Feature feature) {
+        return UpgradeGate.whyNot(feature.name(), membersWithout.apply(feature.format()));
+    }
+
+    CompletionStage<Void> requireSupport(PostgresMajor version) {
+        return Feature.of(version).map(this::require).orElseGet(() -> completedStage(null));
+    }
+
+    /** Fails while the cluster has a node that would refuse the source's WAL, or ignore the preparation. */
     CompletionStage<Void> requireSupport(Copy copy) {
-        return copy.preparation().isPresent() ? require(Feature.PREPARED_BRANCHES) : completedStage(null);
+        return requireSupport(ImageKeys.majorOf(copy.source().base().image()))
+                .thenCompose(supported ->
+                        copy.preparation().isPresent() ? require(Feature.PREPARED_BRANCHES) : completedStage(null));
     }
 
     CompletionStage<Applied> applied(DatabaseReply reply) {

@@ -27,8 +27,9 @@ class FormatTest {
                         "knows-safekeeper-groups 12",
                         "reads-format-7 13",
                         "reads-format-8 15",
-                        "reads-format-9 16"),
-                Stream.of(3, 5, 6, 7, 8, 9)
+                        "reads-format-9 16",
+                        "reads-format-10 17"),
+                Stream.of(3, 5, 6, 7, 8, 9, 10)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -67,7 +68,9 @@ class FormatTest {
                         Format.V8,
                         Set.of("SHARED_ROLES", "TENANT_LOCALE"),
                         Format.V9,
-                        Set.of("PATCHES")),
+                        Set.of("PATCHES"),
+                        Format.V10,
+                        Set.of("POSTGRES_18", "CHOSEN_BUILD")),
                 features);
     }
 

@@ -123,7 +123,13 @@ final class FakeDatabases implements Databases, Histories {
         return CompletableFuture.completedStage(new HistoryReply.Located(new Source(
                 databaseId,
                 spec.name(),
-                new StoredBase(spec.timelineId(), "image", 1, 1 << 24, Lsn.parse("0/1000000"), new byte[] {1}),
+                new StoredBase(
+                        spec.timelineId(),
+                        spec.build().map(build -> "pg" + build + "-of-" + build).orElse("image"),
+                        1,
+                        1 << 24,
+                        Lsn.parse("0/1000000"),
+                        new byte[] {1}),
                 moment.lsn().orElse(LATEST_LSN),
                 moment.time(),
                 moment.lsn().isPresent()

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.lifecycle.operation.InstalledBuilds;
+import io.spg99.lifecycle.operation.NodeBuilds;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,6 +12,12 @@ final class FakeNodes implements ClusterNodes {
     volatile List<String> older = List.of();
 
     volatile List<String> withoutFormat7 = List.of();
+    volatile List<NodeBuilds> builds = List.of();
+
+    @Override
+    public CompletionStage<InstalledBuilds> builds() {
+        return CompletableFuture.completedStage(new InstalledBuilds(builds));
+    }
 
     @Override
     public List<String> membersWithoutFormat7() {

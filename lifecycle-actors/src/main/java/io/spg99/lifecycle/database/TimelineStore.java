@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.wal.TimelineId;
 import java.util.List;
@@ -21,6 +22,11 @@ public interface TimelineStore {
      * caller must persist the one that it uses.
      */
     CompletionStage<Base> make(TimelineId timeline);
+
+    /** The same on the PostgreSQL build of this name. */
+    default CompletionStage<Base> make(TimelineId timeline, String build) {
+        return CompletableFuture.failedStage(new MissingBuildException(build));
+    }
 
     /** Returns the logins with which a sealed timeline begins, or empty if its seal has not stored them. */
     default CompletionStage<Optional<List<RoleLogin>>> logins(TimelineId timeline) {

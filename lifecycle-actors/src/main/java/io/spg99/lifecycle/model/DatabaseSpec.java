@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param roleName   the owner's {@code pg_user}
  * @param timelineId as {@link TimelineId}; a plain string, so that the journal's form depends on no other module
  * @param from       present for a branch
+ * @param build      the PostgreSQL build of the first timeline; empty for the source's, or the usual one of the bundled version
  */
 public record DatabaseSpec(
         String databaseId,
@@ -24,7 +25,22 @@ public record DatabaseSpec(
         Profile size,
         String timelineId,
         Tunables tunables,
-        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Copy> from) {
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Copy> from,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> build) {
+
+    /** No build was chosen. */
+    public DatabaseSpec(
+            String databaseId,
+            String name,
+            String tenantId,
+            String tenant,
+            String roleName,
+            Profile size,
+            String timelineId,
+            Tunables tunables,
+            Optional<Copy> from) {
+        this(databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, from, Optional.empty());
+    }
 
     /** An empty database. */
     public DatabaseSpec(
@@ -40,15 +56,20 @@ public record DatabaseSpec(
     }
 
     public DatabaseSpec withTimeline(String changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, changed, tunables, from);
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, changed, tunables, from, build);
     }
 
     public DatabaseSpec withName(String changed) {
-        return new DatabaseSpec(databaseId, changed, tenantId, tenant, roleName, size, timelineId, tunables, from);
+        return new DatabaseSpec(
+                databaseId, changed, tenantId, tenant, roleName, size, timelineId, tunables, from, build);
     }
 
     public DatabaseSpec withTenant(String changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, changed, roleName, size, timelineId, tunables, from);
+        return new DatabaseSpec(databaseId, name, tenantId, changed, roleName, size, timelineId, tunables, from, build);
+    }
+
+    public DatabaseSpec withBuild(Optional<String> chosen) {
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, from, chosen);
     }
 
     public TimelineId timeline() {
@@ -57,7 +78,7 @@ public record DatabaseSpec(
 
     public DatabaseSpec withFrom(Copy copy) {
         return new DatabaseSpec(
-                databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.of(copy));
+                databaseId, name, tenantId, tenant, roleName, size, timelineId, tunables, Optional.of(copy), build);
     }
 
     /** Returns what is done to this branch at its creation and at every reset. */
@@ -66,10 +87,11 @@ public record DatabaseSpec(
     }
 
     public DatabaseSpec withSize(Profile changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, changed, timelineId, tunables, from);
+        return new DatabaseSpec(
+                databaseId, name, tenantId, tenant, roleName, changed, timelineId, tunables, from, build);
     }
 
     public DatabaseSpec with(Tunables changed) {
-        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, timelineId, changed, from);
+        return new DatabaseSpec(databaseId, name, tenantId, tenant, roleName, size, timelineId, changed, from, build);
     }
 }

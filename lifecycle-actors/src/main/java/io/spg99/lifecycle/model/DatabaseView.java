@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
@@ -86,6 +87,15 @@ public record DatabaseView(
     @JsonProperty(access = JsonProperty.Access.READ_ONLY)
     public SafekeeperGroup safekeeperGroup() {
         return new TimelineId(timelineId).group();
+    }
+
+    /** Returns the major version. A view without a build is of the bundled one. */
+    @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+    public int postgresVersion() {
+        return history.postgresBuild()
+                .flatMap(PostgresMajor::ofBuild)
+                .orElse(PostgresMajor.BUNDLED)
+                .number();
     }
 
     /** With the default of each setting that has no field of its own. */
@@ -494,7 +504,7 @@ public record DatabaseView(
                 tunables.poolMode(),
                 tunables.minProfileChosen(),
                 tunables.maxProfileChosen(),
-                HistoryView.of(tunables.retention(), spec.from().map(Copy::source), spec.preparation()),
+                HistoryView.of(tunables.retention(), spec.from().map(Copy::source), spec.preparation(), spec.build()),
                 ReadersView.of(tunables.readers()),
                 tunables.limits(),
                 tunables.more());

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.storage.history.Preparation;
 import java.time.Instant;
 import java.util.Objects;
@@ -197,10 +198,11 @@ public record HistoryView(
 
     /** Of a database of which nothing is known but what it was asked to be. */
     public static HistoryView of(Retention retention, Optional<Source> from) {
-        return of(retention, from, Optional.empty());
+        return of(retention, from, Optional.empty(), Optional.empty());
     }
 
-    static HistoryView of(Retention retention, Optional<Source> from, Optional<Preparation> preparation) {
+    static HistoryView of(
+            Retention retention, Optional<Source> from, Optional<Preparation> preparation, Optional<String> build) {
         return new HistoryView(
                 from.map(Source::databaseName),
                 from.map(Source::databaseId),
@@ -216,7 +218,8 @@ public record HistoryView(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty(),
+                build.or(() ->
+                        from.flatMap(source -> ImageKeys.buildOf(source.base().image()))),
                 preparation.map(PreparedView::of));
     }
 }

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database.history;
 
-import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -318,16 +317,16 @@ public final class Restoration {
         Optional<String> source = database.timelines()
                 .restoring()
                 .map(restore -> restore.from().source().databaseId());
+        boolean keepsLogins = movesTo(database).isPresent();
         advance(Trigger.SEAL);
         awaited = Optional.of(request.timeline());
         actor.pipe(
                 () -> Seals.keepingOwnPasswords(actor, request)
                         .thenCompose(withOwn -> Seals.withSharedLogins(actor, withOwn, source))
                         .thenCompose(complete -> Seals.make(actor, complete, loginsOf))
-                        .thenCompose(result ->
-                                loginsOf.isPresent() && request.build().isEmpty()
-                                        ? Seals.withMissingLogins(actor, result)
-                                        : CompletableFuture.completedStage(result)),
+                        .thenCompose(result -> loginsOf.isPresent() && !keepsLogins
+                                ? Seals.withMissingLogins(actor, result)
+                                : CompletableFuture.completedStage(result)),
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
@@ -352,20 +351,12 @@ public final class Restoration {
     }
 
     private Step.Go onSealMade(Existing database, SealResult.Made made) {
-        if (!hasWantedBuild(database, made)) {
-            return fail(database, "the Pageserver has an older version: finish the upgrade first");
-        }
         return Step.act(() -> {
             advance(Trigger.SEALED);
             seal = Optional.of(made);
             noteLosses(database);
             actor.timers().start(Timer.RESTORE_DEADLINE, SWITCH_LIMIT);
         });
-    }
-
-    private boolean hasWantedBuild(Existing database, SealResult.Made made) {
-        Optional<String> wanted = movesTo(database);
-        return wanted.isEmpty() || wanted.equals(ImageKeys.buildOf(made.sealed().image()));
     }
 
     /** A recovery never gives up, because the database has nothing else. */

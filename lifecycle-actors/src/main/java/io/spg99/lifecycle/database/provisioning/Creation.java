@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database.provisioning;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.TimelineStore;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.children.QuorumChild;
@@ -126,7 +127,11 @@ public final class Creation {
             requests.ask(() -> Seals.withSharedLogins(actor, SealPlans.branch(database, timeline, from.get()), parent)
                     .thenCompose(request -> Seals.make(actor, request, parent)));
         } else {
-            requests.ask(() -> actor.services().timelines().make(timeline));
+            TimelineStore store = actor.services().timelines();
+            requests.ask(() -> database.spec()
+                    .build()
+                    .map(build -> store.make(timeline, build))
+                    .orElseGet(() -> store.make(timeline)));
         }
     }
 

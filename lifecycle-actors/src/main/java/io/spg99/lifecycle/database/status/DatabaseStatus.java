@@ -191,7 +191,10 @@ public final class DatabaseStatus {
                 hasWork ? Optional.of(database.createdAt()) : database.base().flatMap(base -> plan.nextExpiry()),
                 plan.liveBytes(),
                 database.timelines().broughtBack(),
-                database.begin().map(actor.services().timelines()::buildOf),
+                database.spec()
+                        .build()
+                        .filter(chosen -> database.base().isEmpty())
+                        .or(() -> database.begin().map(actor.services().timelines()::buildOf)),
                 database.spec().preparation().map(PreparedView::of),
                 database.deletedAt(),
                 database.hiddenBy().filter(last -> !purging).map(Deletion::purgeAt));

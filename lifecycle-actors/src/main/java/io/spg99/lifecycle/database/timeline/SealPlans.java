@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.timeline;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
@@ -41,18 +42,35 @@ public final class SealPlans {
     }
 
     public static SealRequest branch(Existing database, TimelineId timeline, Copy from) {
-        return copy(database, timeline, from, Lsn.ZERO);
+        return copy(database, timeline, from, Lsn.ZERO, database.spec().build());
     }
 
     public static SealRequest point(Existing database, RestorePoint point) {
-        return copy(database, point.timeline(), new Copy(point.from(), true), Lsn.ZERO);
+        return copy(database, point.timeline(), new Copy(point.from(), true), Lsn.ZERO, Optional.empty());
     }
 
     public static SealRequest restore(Existing database, Measures known, RestoreStarted restore) {
         if (restore.from().build().isPresent() || restore.from().groupMove().isPresent()) {
             return move(database, known, restore);
         }
-        return copy(database, new TimelineId(restore.timelineId()), restore.from(), beyond(database, known));
+        return copy(
+                database,
+                new TimelineId(restore.timelineId()),
+                restore.from(),
+                beyond(database, known),
+                keptBuild(database, restore.from().source()));
+    }
+
+    /** A branch that was created to try a higher version is upgraded again at each reset. */
+    private static Optional<String> keptBuild(Existing database, Source source) {
+        DatabaseSpec spec = database.spec();
+        String image = database.made().image();
+        boolean upgrades = spec.from().isPresent()
+                && spec.build().isPresent()
+                && !source.databaseId().equals(spec.databaseId())
+                && ImageKeys.majorOf(image).number()
+                        > ImageKeys.majorOf(source.base().image()).number();
+        return upgrades ? ImageKeys.buildOf(image) : Optional.empty();
     }
 
     /**
@@ -95,7 +113,8 @@ public final class SealPlans {
                 move.from().build());
     }
 
-    private static SealRequest copy(Existing database, TimelineId timeline, Copy from, Lsn notBefore) {
+    private static SealRequest copy(
+            Existing database, TimelineId timeline, Copy from, Lsn notBefore, Optional<String> build) {
         Source source = from.source();
         Base base = source.base().toBase();
         SealRequest.Contents contents =
@@ -112,7 +131,7 @@ public final class SealPlans {
                         database.spec().tunables().limits().maxStorageBytes().orElse(0L)));
         TimelineOwner owner = owner(database);
         return new SealRequest(
-                timeline, base.image(), base.timeline(), cut, notBefore, contents, owner, Optional.empty(), prepare);
+                timeline, base.image(), base.timeline(), cut, notBefore, contents, owner, build, prepare);
     }
 
     private static SealRequest.Contents ofBranch(Copy from) {

@@ -1,0 +1,101 @@
+package io.spg99.cluster.node;
+
+import io.spg99.lifecycle.operation.NodeBuilds;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.postgres.PostgresMajor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs on each compute node and Pageserver, and tells a control node its PostgreSQL builds. It has no state. */
+final class BuildReporter {
+
+    private static final Logger LOG = LoggerFactory.getLogger(BuildReporter.class);
+
+    private static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-build-reporter");
+
+    /** A node first copies a build that was just added. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(5);
+
+    record Request(ActorRef<Report> replyTo) implements NodeMessage {}
+
+    record Report(NodeBuilds builds) implements NodeMessage {}
+
+    private BuildReporter() {}
+
+    static Behavior<Request> create(NodeContext node) {
+        return Behaviors.setup(context -> {
+            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
+            return Behaviors.receiveMessage(request -> {
+                node.resources().blocking().execute(() -> answer(node, request));
+                return Behaviors.same();
+            });
+        });
+    }
+
+    static CompletionStage<Stream<NodeBuilds>> askAll(ActorSystem<?> system) {
+        return Reporters.<Request, Report>askAll(system, KEY, Request::new, ANSWER_LIMIT)
+                .thenApply(all -> all.map(Report::builds).sorted(Comparator.comparing(NodeBuilds::node)));
+    }
+
+    private static void answer(NodeContext node, Request request) {
+        NodeSettings settings = node.settings();
+        try {
+            List<NodeBuilds.Build> builds = read(node.resources().storage().builds());
+            request.replyTo().tell(new Report(new NodeBuilds(settings.name(), settings.has(Role.PAGESERVER), builds)));
+        } catch (IOException e) {
+            LOG.warn("cannot list the PostgreSQL builds of this node: {}", e.toString());
+        }
+    }
+
+    /** Blocks. */
+    static List<NodeBuilds.Build> read(PostgresBuilds installed) throws IOException {
+        Set<String> names = new LinkedHashSet<>();
+        PostgresMajor.ALL.forEach(
+                major -> installed.preferred(major, any -> true).ifPresent(names::add));
+        names.addAll(installed.names());
+        List<NodeBuilds.Build> builds = new ArrayList<>();
+        for (String name : names) {
+            // Beside an installed build, the bundled one is not unpacked before a database needs it.
+            boolean packed =
+                    name.equals(PostgresBuilds.BUNDLED) && installed.standard().isInstalled();
+            builds.add(packed ? new NodeBuilds.Build(name, Set.of(), Set.of()) : read(name, installed.named(name)));
+        }
+        return builds;
+    }
+
+    private static NodeBuilds.Build read(String name, PostgresBinaries build) throws IOException {
+        return new NodeBuilds.Build(
+                name,
+                files(build.extensions(), ".control"),
+                files(Objects.requireNonNull(build.program("postgres").getParent()), ""));
+    }
+
+    /** Returns the names that have this suffix, without it. */
+    private static Set<String> files(Path directory, String suffix) throws IOException {
+        return FileTree.children(directory).stream()
+                .map(file -> file.getFileName().toString())
+                .filter(name -> name.endsWith(suffix))
+                .map(name -> name.substring(0, name.length() - suffix.length()))
+                .collect(Collectors.toSet());
+    }
+}

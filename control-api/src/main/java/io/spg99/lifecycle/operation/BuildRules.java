@@ -1,0 +1,63 @@
+package io.spg99.lifecycle.operation;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.compute.image.ImageKeys;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.postgres.PostgresMajor;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+
+/** Chooses the build of a new database. An empty result means that the Database actor needs no instruction. */
+record BuildRules(OperationServices services) {
+
+    /**
+     * A test database should have the application's version, so a statement passes on that of its own database. A
+     * maintenance database may be older than the operator's default, and must not hide it.
+     */
+    PostgresMajor defaultFor(Caller caller) {
+        PostgresMajor standard = services.versions().byDefault();
+        if (!(caller instanceof Caller.Session session)) {
+            return standard;
+        }
+        boolean maintenance = session.database().attributes().createdBy().equals(CreateBySql.BY_LOGIN);
+        return PostgresMajor.numbered(session.database().view().postgresVersion())
+                .filter(own -> !maintenance || own.number() > standard.number())
+                .orElse(standard);
+    }
+
+    CompletionStage<Optional<String>> forEmpty(Caller caller, PostgresChoice choice) {
+        PostgresMajor version = choice.version().orElseGet(() -> defaultFor(caller));
+        return version == PostgresMajor.BUNDLED && choice.build().isEmpty()
+                ? completedStage(Optional.empty())
+                : require(version, choice.build());
+    }
+
+    CompletionStage<Optional<String>> forBranch(Source source, PostgresChoice choice) {
+        String image = source.base().image();
+        PostgresMajor has = ImageKeys.majorOf(image);
+        PostgresMajor version = choice.version().orElse(has);
+        if (version.number() < has.number()) {
+            throw Refused.conflict(
+                    "\"%s\" has PostgreSQL %s at that moment, and a branch cannot have a lower version: choose a moment before its upgrade"
+                            .formatted(source.databaseName(), has));
+        }
+        boolean keepsBuild = choice.build().isEmpty() || choice.build().equals(ImageKeys.buildOf(image));
+        return version == has && keepsBuild ? completedStage(Optional.empty()) : require(version, choice.build());
+    }
+
+    /** The format is recorded last, so that a refusal does not bar the way back to the previous release. */
+    private CompletionStage<Optional<String>> require(PostgresMajor version, Optional<String> name) {
+        Feature feature = Feature.of(version).orElse(Feature.CHOSEN_BUILD);
+        services.whyNot(feature).ifPresent(reason -> {
+            throw Refused.conflict(reason);
+        });
+        return services.versions()
+                .installed()
+                .get()
+                .thenApply(installed ->
+                        installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name)))
+                .thenCompose(build -> services.require(feature).thenApply(recorded -> Optional.of(build)));
+    }
+}

@@ -1,0 +1,51 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.postgres.PostgresMajor;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The builds of the nodes that have answered. A database can be placed on any of them, so all must have its build. */
+public record InstalledBuilds(List<NodeBuilds> nodes) {
+
+    /** Returns the versions that a new database can have. */
+    public List<PostgresMajor> versions() {
+        return PostgresMajor.ALL.stream()
+                .filter(version -> version == PostgresMajor.BUNDLED
+                        || choose(version, Optional.empty()).isPresent())
+                .toList();
+    }
+
+    /** @param name if present, no other build is considered */
+    Optional<String> choose(PostgresMajor version, Optional<String> name) {
+        return nodes.stream()
+                .flatMap(node -> candidates(node, version, name))
+                .filter(build ->
+                        nodes.stream().allMatch(node -> node.named(build).isPresent()))
+                .findFirst();
+    }
+
+    /** Says why {@link #choose} has found nothing. */
+    Refused refusal(PostgresMajor version, Optional<String> name) {
+        String what = name.map(build -> "the PostgreSQL build " + build).orElse("PostgreSQL " + version);
+        if (nodes.isEmpty()) {
+            return Refused.unavailable("no compute node has said whether it has " + what + ": try again in a moment");
+        }
+        List<String> lacking = nodes.stream()
+                .filter(node -> candidates(node, version, name).findAny().isEmpty())
+                .map(NodeBuilds::node)
+                .toList();
+        String cause = lacking.isEmpty()
+                ? "the nodes have different builds of " + what
+                : what + " is not installed on " + String.join(", ", lacking);
+        return Refused.conflict("%s: the operator must run '%s' on each node with the role compute or pageserver"
+                .formatted(cause, MissingBuildException.command(version.toString())));
+    }
+
+    private static Stream<String> candidates(NodeBuilds node, PostgresMajor version, Optional<String> name) {
+        return node.of(version)
+                .map(NodeBuilds.Build::name)
+                .filter(build -> name.orElse(build).equals(build));
+    }
+}

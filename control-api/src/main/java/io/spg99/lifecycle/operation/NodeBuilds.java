@@ -1,0 +1,26 @@
+package io.spg99.lifecycle.operation;
+
+import io.spg99.storage.postgres.PostgresMajor;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The PostgreSQL builds of a compute node or a Pageserver. Of each version, the preferred build comes first. */
+public record NodeBuilds(String node, boolean pageserver, List<Build> builds) {
+
+    /**
+     * @param extensions empty if they are not known
+     * @param programs the names of the files beside {@code postgres}
+     */
+    public record Build(String name, Set<String> extensions, Set<String> programs) {}
+
+    Stream<Build> of(PostgresMajor version) {
+        return builds.stream()
+                .filter(build -> PostgresMajor.ofBuild(build.name()).equals(Optional.of(version)));
+    }
+
+    Optional<Build> named(String name) {
+        return builds.stream().filter(build -> build.name().equals(name)).findFirst();
+    }
+}

@@ -1,0 +1,33 @@
+package io.spg99.lifecycle.operation;
+
+import com.typesafe.config.Config;
+import io.spg99.storage.postgres.PostgresMajor;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * What the platform offers to new databases.
+ *
+ * @param installed asks the nodes
+ */
+public record PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage<InstalledBuilds>> installed) {
+
+    public static final String SETTING = "spg99.lifecycle.default-postgres-version";
+
+    static final PostgresVersions ONLY_BUNDLED = new PostgresVersions(
+            PostgresMajor.BUNDLED, () -> CompletableFuture.completedStage(new InstalledBuilds(List.of())));
+
+    /** @throws IllegalArgumentException if the operator's default is no known version */
+    public static PostgresMajor defaultIn(Config config) {
+        String text = String.valueOf(config.getAnyRef(SETTING));
+        // Compose passes a variable that is not set as an empty one.
+        return text.isBlank()
+                ? PostgresMajor.BUNDLED
+                : PostgresChoice.parse(text)
+                        .orElseThrow(() -> new IllegalArgumentException(
+                                "%s (or SPG99_DEFAULT_POSTGRES_VERSION) must be %s: actual=%s"
+                                        .formatted(SETTING, PostgresMajor.alternatives(), text)));
+    }
+}

@@ -1,0 +1,210 @@
+package io.spg99.lifecycle.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.lifecycle.catalog.Format;
+import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.Moment;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.NewDatabase;
+import io.spg99.lifecycle.operation.NodeBuilds;
+import io.spg99.lifecycle.operation.PostgresVersions;
+import io.spg99.lifecycle.operation.Target;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/** Which version a new database gets, on a platform whose default is 18. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PostgresVersionsTest {
+
+    private static final String DBS = "/v2/tenants/acme/dbs/";
+    private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
+    private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
+    private static final TestApi API = TestApi.serve(SERVICES, ROOT, withDefault("18"));
+    private static final DatabaseOperations OPERATIONS = API.operations(SERVICES);
+
+    private static ApiSettings withDefault(String version) {
+        return ApiSettings.from(
+                ConfigFactory.parseMap(Map.of(PostgresVersions.SETTING, version))
+                        .withFallback(ConfigFactory.defaultReference()),
+                "127.0.0.1",
+                0);
+    }
+
+    private static NodeBuilds node(String name, String... builds) {
+        return new NodeBuilds(
+                name,
+                true,
+                Stream.of(builds)
+                        .map(build -> new NodeBuilds.Build(
+                                build,
+                                Set.of("plpgsql"),
+                                Set.of(
+                                        "pg_upgrade",
+                                        "pg_controldata",
+                                        "pg_dump",
+                                        "pg_dumpall",
+                                        "pg_restore",
+                                        "pg_resetwal",
+                                        "psql",
+                                        "vacuumdb")))
+                        .toList());
+    }
+
+    @BeforeAll
+    static void createTenant() {
+        API.post("/v2/tenants", "{\"name\":\"acme\"}");
+        send(201, "PUT", "old", "{'postgres_version':17}");
+    }
+
+    @BeforeEach
+    void installBothVersions() {
+        NODES.withoutFormat7 = List.of();
+        NODES.builds = List.of(node("db1", "18-new", "18-icu", "17-icu"), node("db2", "18-icu", "17-icu"));
+    }
+
+    @AfterAll
+    static void stop() {
+        API.close();
+        SERVICES.catalog().close();
+    }
+
+    /** The body has apostrophes for quotation marks. */
+    private static TestApi.Answer send(int status, String method, String path, String body) {
+        TestApi.Answer answer = API.send(method, DBS + path, body.replace('\'', '"'));
+        assertEquals(status, answer.status(), body + " " + answer.body());
+        return answer;
+    }
+
+    private static void assertRefused(int status, String method, String path, String body, String words) {
+        String message = send(status, method, path, body).text("message");
+        assertTrue(message.contains(words), message);
+    }
+
+    private static <T> T get(CompletionStage<T> stage) {
+        return stage.toCompletableFuture().join();
+    }
+
+    private static Optional<String> buildOfNew(String name, String body) {
+        return DATABASES.spec(send(201, "PUT", name, body).text("id")).build();
+    }
+
+    /** It runs first, because nothing lowers the catalog's version again. */
+    @Test
+    @Order(1)
+    void givenAnOlderMemberOrAMissingBuild_thenNothingIsStored() {
+        NODES.withoutFormat7 = List.of("db3:7355");
+        for (String body : List.of(
+                "{}",
+                "{'postgres_version':18}",
+                "{'postgres_build':'17-icu'}",
+                "{'postgres_version':18,'from':{'database':'old'}}")) {
+            assertRefused(409, "PUT", "first", body, "older version (db3:7355)");
+        }
+        NODES.withoutFormat7 = List.of();
+        NODES.builds = List.of(node("db1", "18-icu"), node("db2", "17-icu"));
+        assertRefused(409, "PUT", "first", "{}", "on db2: the operator must run 'spg99 postgres add --version 18'");
+        assertEquals(
+                "[17]",
+                API.get("/v2/database-settings")
+                        .json()
+                        .path("postgres_versions")
+                        .toString());
+        assertFalse(get(SERVICES.catalog().requires(Format.V10)));
+
+        installBothVersions();
+        assertEquals(
+                18,
+                send(201, "PUT", "first", "{}").json().path("postgres_version").intValue());
+        assertTrue(get(SERVICES.catalog().requires(Format.V10)));
+    }
+
+    @Test
+    void givenAnOlderMember_thenATimelineOf18IsNotAdopted() {
+        String id = send(201, "PUT", "lost", "{}").text("id");
+        Copy timeline = new Copy(((HistoryReply.Located) get(DATABASES.locate(id, Moment.NOW))).source(), true);
+        Caller root = new Caller.Key(
+                get(SERVICES.catalog().apiKeys().find(ROOT)).orElseThrow(), Optional.empty(), new CountingAudit());
+        NODES.withoutFormat7 = List.of("db3:7355");
+
+        String refusal = assertThrows(
+                        CompletionException.class, () -> versionOfNew(root, "found", new NewDatabase.Adopted(timeline)))
+                .toString();
+
+        assertTrue(refusal.contains("PostgreSQL 18 cannot be used"), refusal);
+    }
+
+    @Test
+    void aNewDatabaseGetsABuildThatAllNodesHave() {
+        assertEquals(Optional.of("18-icu"), buildOfNew("text", "{'postgres_version':'18'}"));
+        assertEquals(Optional.of("17-icu"), buildOfNew("named", "{'postgres_build':'17-icu'}"));
+        assertEquals(Optional.empty(), buildOfNew("plain", "{'postgres_version':17}"));
+        assertEquals("18", API.get("/v2/database-settings").text("postgres_version"));
+        assertRefused(409, "PUT", "bad", "{'postgres_build':'18-new'}", "not installed on db2");
+        assertRefused(400, "PUT", "bad", "{'postgres_version':18.6}", "must be 17 or 18");
+        assertRefused(400, "PUT", "bad", "{'postgres_version':17,'postgres_build':'18-icu'}", "only one");
+        assertThrows(IllegalArgumentException.class, () -> withDefault("16"));
+    }
+
+    @Test
+    void noChangeOfSettingsChangesTheVersion() {
+        String id = send(201, "PUT", "kept", "{}").text("id");
+        send(200, "PUT", "old", "{}");
+        send(200, "PATCH", "kept", "{'postgres_version':18}");
+        assertRefused(409, "PUT", "old", "{'postgres_version':18}", "'spg99 db upgrade acme/old --to 18'");
+        assertRefused(409, "PATCH", "old", "{'postgres_build':'18-icu'}", "'spg99 db upgrade acme/old --to 18'");
+        assertRefused(409, "PATCH", "kept", "{'postgres_build':'bundled'}", "spg99 db restore");
+        assertFalse(DATABASES.restored.containsKey(id));
+    }
+
+    @Test
+    void aBranchKeepsTheVersionOfItsSourceOrRaisesIt() {
+        assertEquals(Optional.empty(), buildOfNew("copy", "{'from':{'database':'old'}}"));
+        assertEquals(Optional.of("18-icu"), buildOfNew("trial", "{'from':{'database':'old'},'postgres_version':18}"));
+        assertRefused(409, "PUT", "bad", "{'from':{'database':'trial'},'postgres_version':17}", "a lower version");
+    }
+
+    @Test
+    void aStatementFollowsItsTemplateOrElseItsSession() {
+        String id = send(201, "PUT", "app", "{}").text("id");
+        SiblingRows.Entry app = get(SERVICES.catalog().siblings().withId(id)).orElseThrow();
+        Caller session = new Caller.Session(
+                app, app.spec().roleName(), true, "request", false, new CountingAudit(), shared -> {});
+        send(200, "PATCH", "old", "{'sql_managed':true}");
+
+        assertEquals(18, versionOfNew(session, "test", NewDatabase.Template.PLAIN));
+        assertEquals(
+                17,
+                versionOfNew(
+                        session, "clone", new NewDatabase.Template(Optional.of("old"), Optional.empty(), false, true)));
+    }
+
+    private static int versionOfNew(Caller caller, String name, NewDatabase.Contents contents) {
+        NewDatabase request = new NewDatabase(new Target("acme", name), Map.of(), Optional.empty(), contents, false);
+        return get(OPERATIONS.create(caller, request)).applied().view().postgresVersion();
+    }
+}

@@ -58,6 +58,7 @@ describe() {
             loss="a database with logical replication does not start"
             ;;
         spg99_statistics) loss="pg_stat_statements keeps texts of any length" ;;
+        spg99_upgrade) loss="major upgrades are refused" ;;
         spg99_session)
             options="-std=gnu11 -fPIC -shared -fvisibility=hidden"
             loss="sessions are asked after each transaction"

@@ -63,9 +63,12 @@ typedef struct
     int api_version;
 } Pg_finfo_record;
 
+typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
+typedef Datum (*PGFunction)(FunctionCallInfo call);
+
 typedef struct
 {
-    char skipped[8];
+    PGFunction fn_addr;
     Oid fn_oid;
     MORE_FIELDS
 } FmgrInfo;
@@ -79,9 +82,6 @@ typedef struct FunctionCallInfoBaseData
     bool isnull;
     NullableDatum args[];
 } FunctionCallInfoBaseData;
-
-typedef struct FunctionCallInfoBaseData *FunctionCallInfo;
-typedef Datum (*PGFunction)(FunctionCallInfo call);
 
 /* Each library that PostgreSQL loads as a module has this once. PostgreSQL compares the block byte by byte. */
 #define PG_MODULE_MAGIC                                                                                                \
@@ -202,6 +202,7 @@ extern volatile uint32_t CritSectionCount;
 extern int NBuffers;
 extern int MaxBackends;
 extern Oid MyDatabaseId;
+extern bool IsBinaryUpgrade;
 extern bool MyDatabaseHasLoginEventTriggers;
 extern bool process_shared_preload_libraries_in_progress;
 extern char my_exec_path[];
@@ -1767,6 +1768,13 @@ typedef bool (*needs_fmgr_hook_type)(Oid function);
 
 extern needs_fmgr_hook_type needs_fmgr_hook;
 
+ENUM_TYPE(FmgrHookEventType);
+#define FHET_START 0
+
+typedef void (*fmgr_hook_type)(FmgrHookEventType event, FmgrInfo *function, Datum *state);
+
+extern fmgr_hook_type fmgr_hook;
+
 /*** catalog/pg_class.h, catalog/pg_extension.h, catalog/pg_namespace.h, catalog/pg_proc.h, catalog/pg_type.h ***/
 
 #define RelationRelationId 1259
@@ -1780,6 +1788,7 @@ extern needs_fmgr_hook_type needs_fmgr_hook;
 #define ExtensionRelationId 3079
 #define NamespaceRelationId 2615
 #define ProcedureRelationId 1255
+#define Anum_pg_proc_proowner 4
 #define Anum_pg_proc_proconfig 29
 #define TypeRelationId 1247
 #define BOOLOID 16

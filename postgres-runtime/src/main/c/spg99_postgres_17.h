@@ -50,6 +50,8 @@ typedef struct
 #define T_CreateExtensionStmt 163
 #define T_CreateForeignTableStmt 170
 #define T_CreateEventTrigStmt 179
+#define T_CreateDomainStmt 189
+#define T_AlterDomainStmt 148
 #define T_CreateRoleStmt 182
 #define T_AlterRoleStmt 183
 #define T_AlterRoleSetStmt 184

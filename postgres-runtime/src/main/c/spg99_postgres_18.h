@@ -57,6 +57,8 @@ typedef struct
 #define T_CreateExtensionStmt 166
 #define T_CreateForeignTableStmt 173
 #define T_CreateEventTrigStmt 182
+#define T_CreateDomainStmt 192
+#define T_AlterDomainStmt 151
 #define T_CreateRoleStmt 185
 #define T_AlterRoleStmt 186
 #define T_AlterRoleSetStmt 187

@@ -53,14 +53,25 @@ public final class TestServers {
     }
 
     /** Returns the bundled build, or conda-forge's of another major version from {@code .ci/install}. */
-    private PostgresBinaries binaries(PostgresMajor major) throws IOException {
+    public PostgresBinaries binaries(PostgresMajor major) throws IOException {
         if (major == PostgresMajor.BUNDLED) {
             return PostgresBinaries.unpack(root.resolve("binaries"));
         }
-        // As root the servers run as another user, which cannot enter root's home.
-        Path installed = root.resolve("installed");
-        FileTree.link(Path.of(System.getProperty("spg99.tools"), "postgres-" + major), installed);
+        Path installed = root.resolve("postgres-" + major);
+        link("postgres-" + major, installed);
         return InstalledPostgres.open(installed, major, root.resolve("binaries"), user);
+    }
+
+    /**
+     * Makes an installation of {@code .ci/install} available in a directory, because PostgreSQL's user cannot enter root's
+     * home. Returns false if it is not installed.
+     */
+    public static boolean link(String tool, Path directory) throws IOException {
+        Path installed = Path.of(System.getProperty("spg99.tools"), tool);
+        if (Files.isDirectory(installed) && !Files.exists(directory)) {
+            FileTree.link(installed, directory);
+        }
+        return Files.exists(directory);
     }
 
     public static TestServers shared() {

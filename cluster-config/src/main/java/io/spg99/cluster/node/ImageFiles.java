@@ -4,9 +4,11 @@ import io.spg99.compute.generation.Trash;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** The computes' base images, for redo workers. */
@@ -57,5 +59,15 @@ public final class ImageFiles implements BaseFiles {
     @Override
     public String copyFor(String image, String build) throws IOException {
         return images.copyFor(image, build);
+    }
+
+    @Override
+    public List<PostgresBinaries> addedBuilds() {
+        return images.builds().map(PostgresBuilds::added).orElse(List.of());
+    }
+
+    @Override
+    public void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
+        images.layOutUpgradeTarget(image, pgdata);
     }
 }

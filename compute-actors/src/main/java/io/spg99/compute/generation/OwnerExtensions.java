@@ -32,7 +32,11 @@ final class OwnerExtensions {
                         bt_index_check(regclass, boolean, boolean), bt_index_parent_check(regclass),
                         bt_index_parent_check(regclass, boolean), bt_index_parent_check(regclass, boolean, boolean),
                         bt_index_parent_check(regclass, boolean, boolean, boolean),
-                        verify_heapam(regclass, boolean, boolean, text, bigint, bigint) TO @extowner@;"""),
+                        verify_heapam(regclass, boolean, boolean, text, bigint, bigint) TO @extowner@;
+                    DO $grant$ BEGIN
+                        GRANT EXECUTE ON FUNCTION gin_index_check(regclass) TO @extowner@;
+                    EXCEPTION WHEN undefined_function THEN -- Older versions lack it.
+                    END $grant$;"""),
             Map.entry("autoinc", ""),
             Map.entry("bloom", ""),
             Map.entry("dblink", USE_OF.formatted("dblink_fdw")),

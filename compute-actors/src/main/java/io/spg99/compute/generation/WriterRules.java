@@ -22,9 +22,6 @@ import java.util.stream.Stream;
 /** The rights and limits of an owner in a writer, for the server in which a Pageserver prepares a branch. */
 public final class WriterRules implements OwnerRules {
 
-    /** Tells the library spg99_owner that no agent collects changed logins. */
-    private static final String NO_AGENT = "SPG99_NO_AGENT";
-
     private final PostgresBinaries standard;
     private final StartFiles images;
     private final Config config;
@@ -39,9 +36,14 @@ public final class WriterRules implements OwnerRules {
     }
 
     @Override
-    public OwnerRules.Server open(String name, String image, String profile) throws IOException {
+    public void prepareBuild(String image) throws IOException {
         // On a node without the compute role, nothing else marks the extensions that owners may create.
         new ServerPrograms(standard, images, config.getStringList("spg99.compute.extensions")).of(image);
+    }
+
+    @Override
+    public OwnerRules.Server open(String name, String image, String profile) throws IOException {
+        prepareBuild(image);
         return new Limited(
                 name,
                 image,

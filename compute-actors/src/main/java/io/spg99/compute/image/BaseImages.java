@@ -173,8 +173,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
      * @throws MissingBuildException if the node lacks it
      */
     public String ensureFor(String build) throws IOException {
-        PostgresBinaries programs =
-                builds.orElseThrow(() -> new MissingBuildException(build)).named(build);
+        PostgresBinaries programs = named(build);
         if (programs.equals(binaries)) {
             return ensure();
         }
@@ -185,11 +184,15 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         return key;
     }
 
-    /** Stores a copy of an image for the timelines that move to this build, and returns its key. Blocks. */
-    public String copyFor(String image, String build) throws IOException {
-        String key = ImageKeys.movedTo(image, build);
+    /**
+     * Returns the key of the image for the timelines that move to this build, and stores that image. It is a copy of
+     * {@code source}, or the build's own image if the major version changes. Blocks.
+     */
+    public String copyFor(String source, String build) throws IOException {
         // This fails if the node lacks the build, before anything is stored.
-        programs(key);
+        boolean upgrades = named(build).major() != ImageKeys.majorOf(source);
+        String image = upgrades ? ensureFor(build) : source;
+        String key = upgrades ? ImageKeys.upgradedTo(source, image, build) : ImageKeys.movedTo(image, build);
         if (!stored.exists(key)) {
             Path aside = user.createPrivateDirectory(
                     FileTree.makeOpen(cache).resolve(".new-" + Long.toHexString(random.nextLong())));
@@ -202,6 +205,27 @@ public final class BaseImages implements StartFiles, AutoCloseable {
         // Loading it also stores its second copy.
         load(key);
         return key;
+    }
+
+    private PostgresBinaries named(String build) throws IOException {
+        return builds.orElseThrow(() -> new MissingBuildException(build)).named(build);
+    }
+
+    /** Makes {@code pgdata}, which must not exist, the data directory that pg_upgrade fills for this image. Blocks. */
+    public void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
+        Cached cached = load(image);
+        // Like every spare, it is removed at the next start, because it is not synced.
+        Path kept = cached.directory().resolve("spare-upgrade");
+        if (!Files.isDirectory(kept)) {
+            Path aside = cached.newSpare(random);
+            try {
+                new ImageBuilder(programs(image).orElse(binaries), user).buildUpgradeTarget(aside);
+                moveUnlessExists(aside, kept);
+            } finally {
+                FileTree.delete(aside);
+            }
+        }
+        copy(kept, pgdata);
     }
 
     @Override

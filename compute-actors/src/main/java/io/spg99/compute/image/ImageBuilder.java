@@ -95,6 +95,14 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
         run("", initdb);
     }
 
+    /** Makes the data directory that pg_upgrade fills. pg_upgrade creates each database from its template0. */
+    void buildUpgradeTarget(Path pgdata) throws IOException {
+        initdb(pgdata);
+        Extension.install(binaries);
+        // pg_upgrade replaces the status of all transactions, so no row may depend on it.
+        singleUser(pgdata, "template0", List.of("CREATE EXTENSION " + Extension.NAME, "VACUUM FREEZE"));
+    }
+
     private ImageInfo runPrograms(String key, Path pgdata) throws IOException {
         initdb(pgdata);
         Extension.install(binaries);

@@ -54,6 +54,14 @@ public final class ImageKeys {
         return (isCopy(image) ? image.substring(0, image.indexOf(MOVED)) : image) + MOVED + build;
     }
 
+    /** Returns {@code target} with the recipe of {@code source}, so that an upgraded timeline keeps its defaults. */
+    static String upgradedTo(String source, String target, String build) {
+        Matcher recipe = RECIPE.matcher(source);
+        return hasDurableUnloggedTables(source) || !recipe.find()
+                ? target
+                : movedTo(RECIPE.matcher(target).replaceFirst(recipe.group()), build);
+    }
+
     static boolean isCopy(String image) {
         return image.contains(MOVED);
     }

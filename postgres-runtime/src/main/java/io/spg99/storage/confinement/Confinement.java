@@ -2,6 +2,7 @@ package io.spg99.storage.confinement;
 
 import com.typesafe.config.Config;
 import io.spg99.storage.postgres.NativeLibrary;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.Programs;
 import java.io.IOException;
@@ -95,18 +96,11 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
      * needs. Blocks briefly.
      */
     public PostgresProcess.Launch apply(PostgresProcess.Launch launch, AllowedPaths access) throws IOException {
-        Path libraries = launch.binaries().platformLibraries();
-        if (abi(libraries) == 0) {
+        List<String> wrapper = wrapper(
+                List.of(launch.binaries()), access.reading(preloaded(launch)).writing(launch.dataDirectory()));
+        if (wrapper.isEmpty()) {
             return launch;
         }
-        List<String> wrapper = new ArrayList<>();
-        wrapper.add(NativeLibrary.install(PROGRAM, libraries).orElseThrow().toString());
-        wrapper.addAll(CommonAccess.of(launch.binaries())
-                .and(access)
-                .reading(readable.toArray(Path[]::new))
-                .reading(preloaded(launch))
-                .writing(launch.dataDirectory())
-                .rules());
         launch.environment().forEach((name, value) -> wrapper.add("e:" + name + "=" + value));
         wrapper.add("--");
         return new PostgresProcess.Launch(
@@ -118,6 +112,32 @@ public record Confinement(boolean enabled, int minAbi, List<Path> readable) {
                 launch.held(),
                 launch.log(),
                 wrapper);
+    }
+
+    /** Returns the same command, which can use only {@code access} and what the servers of these builds need. */
+    public List<String> apply(List<String> command, List<PostgresBinaries> builds, AllowedPaths access)
+            throws IOException {
+        List<String> confined = wrapper(builds, access);
+        if (!confined.isEmpty()) {
+            confined.add("--");
+        }
+        confined.addAll(command);
+        return confined;
+    }
+
+    /** Returns a new list with the program and its rules. It is empty if nothing is confined here. */
+    private List<String> wrapper(List<PostgresBinaries> builds, AllowedPaths access) throws IOException {
+        Path libraries = builds.getFirst().platformLibraries();
+        List<String> wrapper = new ArrayList<>();
+        if (abi(libraries) > 0) {
+            AllowedPaths all = access.reading(readable.toArray(Path[]::new));
+            for (PostgresBinaries build : builds) {
+                all = CommonAccess.of(build).and(all);
+            }
+            wrapper.add(NativeLibrary.install(PROGRAM, libraries).orElseThrow().toString());
+            wrapper.addAll(all.rules());
+        }
+        return wrapper;
     }
 
     private static Path[] preloaded(PostgresProcess.Launch launch) {

@@ -31,9 +31,12 @@ public final class InstalledPostgres {
     private static final String NAME = "installed-";
 
     /** Changes whenever the making of the platform's directory changes. */
-    private static final int RECIPE = 2;
+    private static final int RECIPE = 3;
 
     private static final Pattern SHARE_PATH = Pattern.compile("^share_path=(.+)$", Pattern.MULTILINE);
+
+    /** Links would not do for these programs, because they look for the server and its files around their real place. */
+    private static final List<String> COPIED = List.of("postgres", "initdb", "pg_ctl");
 
     private InstalledPostgres() {}
 
@@ -149,10 +152,17 @@ public final class InstalledPostgres {
         }
     }
 
-    /** Links would not do, because PostgreSQL begins its search at the real place of its program. */
     private static void copyPrograms(Installation installation, Path programs, Path own) throws IOException {
         Optional<CondaPrefix> conda = CondaPrefix.of(installation);
-        for (String name : Installation.PROGRAMS) {
+        Path installed = installation.root().resolve(installation.layout().programs());
+        for (String name : PostgresBinaries.UPGRADE_PROGRAMS) {
+            if (!COPIED.contains(name) && Files.exists(installed.resolve(name))) {
+                Files.createSymbolicLink(programs.resolve(name), installed.resolve(name));
+            }
+        }
+        for (String name : COPIED.stream()
+                .filter(name -> Files.exists(installed.resolve(name)))
+                .toList()) {
             byte[] program = installation.program(name);
             Path copy = Files.write(
                     programs.resolve(name), conda.isPresent() ? conda.get().replace(program, own) : program);

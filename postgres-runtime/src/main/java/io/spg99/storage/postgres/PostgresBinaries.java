@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.ReadOnlyFileSystemException;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Properties;
@@ -47,6 +48,18 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
     /** In a container that has no huge pages, PostgreSQL can map them, and is killed when it first uses one. */
     public static final String INITDB_WITHOUT_HUGE_PAGES = "--set=huge_pages=off";
 
+    /** What a major upgrade needs beside the server. The bundled build has only the first. */
+    static final List<String> UPGRADE_PROGRAMS = List.of(
+            "pg_ctl",
+            "pg_controldata",
+            "pg_resetwal",
+            "pg_upgrade",
+            "pg_dump",
+            "pg_dumpall",
+            "pg_restore",
+            "psql",
+            "vacuumdb");
+
     /** In the layout of the artifact. */
     public PostgresBinaries(Path home, String version) {
         this(home, version, Layout.PREFIX);
@@ -70,6 +83,13 @@ public record PostgresBinaries(Path home, String version, Layout layout, String 
     /** Installs one of the platform's libraries for this build's servers. Returns empty if it was not built. Blocks. */
     public Optional<Path> platformLibrary(String name) throws IOException {
         return NativeLibrary.install(name, major(), platformLibraries());
+    }
+
+    /** Returns the programs that a major upgrade needs, and that this build lacks. Blocks briefly. */
+    public List<String> missingUpgradePrograms() {
+        return UPGRADE_PROGRAMS.stream()
+                .filter(name -> !Files.isExecutable(program(name)))
+                .toList();
     }
 
     private interface Source {

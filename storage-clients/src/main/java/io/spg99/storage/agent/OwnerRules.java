@@ -9,8 +9,14 @@ import java.util.Optional;
 /** Gives a private server the rights and limits that the owner of a database has in a writer. All methods block. */
 public interface OwnerRules {
 
+    /** This environment variable tells the library spg99_owner that no agent collects changed logins. */
+    String NO_AGENT = "SPG99_NO_AGENT";
+
     /** @param name unique among the servers of this node */
     Server open(String name, String image, String profile) throws IOException;
+
+    /** Adds to the build of this image what a writer finds there, such as the owner's rights on extensions. */
+    default void prepareBuild(String image) throws IOException {}
 
     /** The rules of one server. Close it after the server's processes have ended. */
     interface Server extends AutoCloseable {

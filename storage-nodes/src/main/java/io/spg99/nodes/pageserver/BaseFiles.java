@@ -5,6 +5,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Port: the base images that timelines begin with. All methods block. */
@@ -37,11 +38,22 @@ public interface BaseFiles {
     }
 
     /**
-     * Returns the key of an image with the same files, whose timelines run on this PostgreSQL build.
+     * Returns the key of an image whose timelines run on this PostgreSQL build. It has the same files, unless the build
+     * has another major version.
      *
      * @throws MissingBuildException if the node lacks the build
      */
     default String copyFor(String image, String build) throws IOException {
         throw new MissingBuildException(build);
+    }
+
+    /** Returns the builds that were added to this node. */
+    default List<PostgresBinaries> addedBuilds() {
+        return List.of();
+    }
+
+    /** Makes {@code pgdata}, which must not exist, the data directory that pg_upgrade fills for this image. */
+    default void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
+        throw new IOException("this node cannot upgrade databases");
     }
 }

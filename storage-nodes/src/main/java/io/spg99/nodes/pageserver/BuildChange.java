@@ -73,6 +73,27 @@ record BuildChange(Connection tenant, String build) {
 
     private record Table(String name, String owner, boolean ofSuperuser, boolean forcesPolicies, String hasLz4) {}
 
+    /** The statements of a move or an upgrade. */
+    @FunctionalInterface
+    interface Work<T> {
+        T run() throws SQLException, IOException;
+    }
+
+    /** Refuses what a move would break. A branch needs no such check, because it gives those things up. Blocks. */
+    static void requireMovable(Path socket, String build, Duration limit) throws IOException {
+        refusingErrors(build, () -> {
+            try (Connection agent = AgentSession.open(socket, limit)) {
+                refuseIfAny(
+                        column(agent, PREPARED),
+                        "prepared transactions would block the rebuilding of indexes (%s): end them first");
+                refuseIfAny(
+                        column(agent, SUBSCRIPTIONS),
+                        "a move would end the database's subscriptions (%s): drop them first");
+                return true;
+            }
+        });
+    }
+
     /**
      * Blocks.
      *
@@ -80,20 +101,25 @@ record BuildChange(Connection tenant, String build) {
      * @throws SealRefusedException if the database cannot run on this build
      */
     static void run(Path socket, String build, Duration limit) throws IOException {
+        refusingErrors(build, () -> {
+            try (Connection tenant = openTenant(socket, limit)) {
+                BuildChange change = new BuildChange(tenant, build);
+                change.requireExtensions();
+                return change.adapt(change.icuIndexes());
+            }
+        });
+    }
+
+    static Connection openTenant(Path socket, Duration limit) throws SQLException {
+        try (Connection agent = AgentSession.open(socket, limit)) {
+            return AgentSession.open(socket, column(agent, TenantDatabase.NAME).getFirst(), "", limit);
+        }
+    }
+
+    /** @throws SealRefusedException for each error of SQL that a later attempt would meet again */
+    static <T> T refusingErrors(String build, Work<T> work) throws IOException {
         try {
-            String database;
-            try (Connection agent = AgentSession.open(socket, limit)) {
-                database = column(agent, TenantDatabase.NAME).getFirst();
-                refuseIfAny(
-                        column(agent, PREPARED),
-                        "prepared transactions would block the rebuilding of indexes (%s): end them first");
-                refuseIfAny(
-                        column(agent, SUBSCRIPTIONS),
-                        "a move would end the database's subscriptions (%s): drop them first");
-            }
-            try (Connection tenant = AgentSession.open(socket, database, "", limit)) {
-                new BuildChange(tenant, build).run();
-            }
+            return work.run();
         } catch (SQLException e) {
             String state = Objects.requireNonNullElse(e.getSQLState(), "08");
             if (TRANSIENT.stream().anyMatch(state::startsWith)) {
@@ -105,22 +131,33 @@ record BuildChange(Connection tenant, String build) {
         }
     }
 
-    private void run() throws SQLException, SealRefusedException {
-        refuseIfAny(
-                column(tenant, MISSING_EXTENSIONS),
-                "the build " + build + " lacks extensions that the database uses (%s): drop them first");
-        Set<String> indexes = new LinkedHashSet<>();
+    void requireExtensions() throws SQLException, SealRefusedException {
+        refuseExtensions(column(tenant, MISSING_EXTENSIONS));
+    }
+
+    void refuseExtensions(List<String> missing) throws SealRefusedException {
+        refuseIfAny(missing, "the build " + build + " lacks extensions that the database uses (%s): drop them first");
+    }
+
+    List<String> icuIndexes() throws SQLException {
+        return column(tenant, ClassPathText.read(BuildChange.class, "icu-indexes.sql"));
+    }
+
+    /** Checks the compression, and rebuilds indexes: these, and those that may use a missing method. Returns them all. */
+    Set<String> adapt(List<String> outdated) throws SQLException, SealRefusedException {
+        Set<String> indexes = new LinkedHashSet<>(outdated);
         if (!column(tenant, LACKS_LZ4).isEmpty()) {
             refuseLz4();
             indexes.addAll(column(tenant, COMPRESSIBLE_INDEXES));
         }
-        indexes.addAll(column(tenant, ClassPathText.read(BuildChange.class, "icu-indexes.sql")));
+
         execute(tenant, REFRESH_COLLATIONS);
         execute(tenant, TenantDatabase.REFRESH_COLLATION);
         for (String index : indexes) {
             // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
             execute(tenant, "REINDEX INDEX " + index);
         }
+        return indexes;
     }
 
     private void refuseLz4() throws SQLException, SealRefusedException {

@@ -133,8 +133,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     private CompletableFuture<HistoryAnswer> startSeal(SealRequest request) {
-        Executor threads =
-                request.prepare().isPresent() ? preparations.of(request.owner().tenant()) : sealers;
+        Executor threads = PreparationQueues.takes(request)
+                ? preparations.of(request.owner().tenant())
+                : sealers;
         return run(key("seal", request.timeline()), threads, () -> seal(request));
     }
 

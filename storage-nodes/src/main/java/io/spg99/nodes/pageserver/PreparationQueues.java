@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.history.SealRequest;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -62,5 +63,11 @@ final class PreparationQueues {
         } else {
             tenants.remove(name);
         }
+    }
+
+    /** Whether the seal is a branch that runs a tenant's code: a script, or the functions of indexes on another build. */
+    static boolean takes(SealRequest request) {
+        return request.prepare().isPresent()
+                || (request.build().isPresent() && request.contents().isBranch());
     }
 }

@@ -7,6 +7,7 @@ import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
+import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -62,11 +63,7 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
                 bgwriter_lru_maxpages = 4000
                 wal_init_zero = off
                 log_min_error_statement = panic
-                """.formatted(
-                        listItem(sockets),
-                        Stream.concat(SocketLogin.library(replay.programs()).stream(), libraries.stream())
-                                .map(Promotion::listItem)
-                                .collect(Collectors.joining(", ")));
+                """.formatted(listItem(sockets), preloaded(replay.programs(), libraries));
         String roles = AgentSession.SUPERUSER;
         Map<String, String> environment = replay.files().environment();
         if (preparation.isPresent()) {
@@ -92,6 +89,13 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
         // A standby takes a record that it cannot read for the end of the WAL.
         wal.verifyHistory(wal.history().last().generation() + 1);
         return promotion;
+    }
+
+    /** Returns the value of {@code shared_preload_libraries} for a private server, without the quotes around it. */
+    static String preloaded(PostgresBinaries build, List<Path> libraries) throws IOException {
+        return Stream.concat(SocketLogin.library(build).stream(), libraries.stream())
+                .map(Promotion::listItem)
+                .collect(Collectors.joining(", "));
     }
 
     private static String listItem(Path path) {

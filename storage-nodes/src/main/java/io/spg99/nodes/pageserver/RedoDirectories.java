@@ -45,6 +45,11 @@ record RedoDirectories(Path root) {
         return root.resolve(timeline.value() + ".kept-" + UUID.randomUUID());
     }
 
+    /** Returns a new name for a data directory of pg_upgrade, whose processes may outlive their attempt. */
+    Path forUpgrade(TimelineId timeline) {
+        return root.resolve(timeline.value() + ".upgrade-" + UUID.randomUUID());
+    }
+
     /** Name for a temporary file of that timeline's run. */
     Path scratch(TimelineId timeline) {
         return root.resolve(timeline.value() + ".layer");

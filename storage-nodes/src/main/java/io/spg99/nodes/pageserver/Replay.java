@@ -8,6 +8,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresLog;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.WalFiles;
+import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
@@ -27,13 +28,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.BitSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One run of PostgreSQL as a standby over a snapshot, for redo or for a seal. Call the methods in the order in which
@@ -42,6 +47,11 @@ import org.jspecify.annotations.Nullable;
 final class Replay implements AutoCloseable {
 
     private static final int THREADS = Math.min(8, Runtime.getRuntime().availableProcessors());
+
+    private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
+
+    /** The blocks of each catalog that are fetched ahead. */
+    private static final int CATALOG_BLOCKS = 16;
 
     private final Replayer shared;
     private final PostgresBinaries programs;
@@ -73,7 +83,7 @@ final class Replay implements AutoCloseable {
 
     /** @param runsAs the key of the image whose PostgreSQL build runs the replay */
     Replay(Replayer shared, SnapshotReader reader, Path image, String runsAs) throws IOException {
-        this.programs = shared.images().programs(runsAs).orElse(shared.binaries());
+        this.programs = shared.programs(runsAs);
         this.shared = shared;
         this.reader = reader;
         this.before = reader.manifest();
@@ -110,6 +120,21 @@ final class Replay implements AutoCloseable {
 
     RedoFiles files() {
         return Objects.requireNonNull(files);
+    }
+
+    /** Starts to fetch the first blocks of these files, for each of which the first session would otherwise wait in turn. */
+    void fetchCatalogs(Predicate<RelationFile> wanted) {
+        List<BlockRange> blocks = before.files().stream()
+                .filter(file -> file.storedBlocks() > 0)
+                .flatMap(file -> RelationFile.parse(file.path()).stream())
+                .filter(wanted)
+                .map(relation -> new BlockRange(relation, 0, CATALOG_BLOCKS))
+                .toList();
+        files().through()
+                .ifPresent(agent -> agent.fetch(blocks).exceptionally(e -> {
+                    LOG.debug("catalogs could not be fetched ahead: timeline={}", before.timeline(), e);
+                    return null;
+                }));
     }
 
     /** Moves the files that the previous replay has left into place, and returns the wanted blocks that they lack. */

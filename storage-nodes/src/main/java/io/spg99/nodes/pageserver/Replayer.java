@@ -42,4 +42,9 @@ record Replayer(
                 Blocking.pool(READERS, Duration.ofSeconds(10), Integer.MAX_VALUE, Pageserver.background("redo-read"));
         return new Replayer(binaries, user, images, library, RedoDirectories.open(directory, user), settings, readers);
     }
+
+    /** Returns the build that runs the timelines of this base image. */
+    PostgresBinaries programs(String image) throws IOException {
+        return images.programs(image).orElse(binaries);
+    }
 }

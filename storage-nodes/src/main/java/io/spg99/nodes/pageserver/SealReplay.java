@@ -11,8 +11,6 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
-import io.spg99.storage.readthrough.BlockRange;
-import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.retention.SealProtocol;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
@@ -20,11 +18,9 @@ import io.spg99.storage.snapshot.CommitSummaries;
 import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
-import io.spg99.storage.snapshot.ManifestFormat;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SealedLogins;
-import io.spg99.storage.snapshot.SnapshotBuilder;
 import io.spg99.storage.snapshot.SnapshotCopy;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.SnapshotStore;
@@ -33,7 +29,6 @@ import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -41,8 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Replays the source to the cut, and turns the result into a timeline that looks newly created: it has a system
@@ -61,15 +54,8 @@ record SealReplay(
         PhaseTimes times,
         Preparer preparer) {
 
-    private static final Logger LOG = LoggerFactory.getLogger(SealReplay.class);
-
-    private static final SecureRandom RANDOM = new SecureRandom();
-
     /** Redo gets more time after each failure, but the next attempt of a seal would only start over. */
     private static final int REDO_DEADLINES = 4;
-
-    /** The blocks of each shared catalog that are fetched ahead. */
-    private static final int CATALOG_BLOCKS = 16;
 
     /**
      * What a replay has made.
@@ -94,8 +80,36 @@ record SealReplay(
      */
     Result run(Optional<Manifest> start, WalArchive.End wal, Supplier<String> name) throws IOException {
         times.ended("choose");
+        String newImage;
+        Optional<MajorUpgrade> upgrade = Optional.empty();
+        try {
+            newImage = request.build().isPresent()
+                    ? replayer.images().copyFor(request.image(), request.build().get())
+                    : request.image();
+            if (request.build().isPresent()) {
+                upgrade = MajorUpgrade.ifNeeded(replayer, timeline(), newImage, deadline(), times);
+            }
+        } catch (MissingBuildException e) {
+            throw new SealRefusedException(String.valueOf(e.getMessage()), false);
+        }
+        if (upgrade.isEmpty()) {
+            // A move replays on the new build, because WAL depends on neither ICU nor the extensions that tenants have.
+            return run(start, wal, name, newImage, upgrade);
+        }
+        preparer.rules().prepareBuild(newImage);
+        Result old = run(start, wal, name, request.image(), upgrade);
+        return upgrade.get().finish(old);
+    }
+
+    /** @param newImage the key of the result's base image, whose build runs the replay */
+    private Result run(
+            Optional<Manifest> start,
+            WalArchive.End wal,
+            Supplier<String> name,
+            String newImage,
+            Optional<MajorUpgrade> upgrade)
+            throws IOException {
         Path image = replayer.images().files(request.image());
-        String newImage = newImage();
         Manifest before = start.isPresent() ? start.get() : imageManifest(image);
         SnapshotReader reader = new SnapshotReader(store, before.sharedWith(request.timeline()), image);
         Optional<PreparationRun> preparation =
@@ -108,15 +122,16 @@ record SealReplay(
             Future<CommitSummary> summary =
                     Blocking.run(beside, () -> start.isPresent() ? summaries.of(before) : CommitSummary.NONE);
             replay.layFiles(request.source());
-            fetchSharedCatalogs(replay, before);
+            replay.fetchCatalogs(file -> file.database() == 0);
             times.ended("files");
             CutWal found = Blocking.await(fetching);
-            Promoted promoted = promote(replay, name, replay.takeWal(fetched, wal.history(), found.cut()), preparation);
+            Promoted promoted =
+                    promote(replay, name, replay.takeWal(fetched, wal.history(), found.cut()), preparation, upgrade);
             SealStatements.Kept kept = promoted.kept();
             Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();
-            TimelineBase base = renew(replay.pgdata(), image);
-            Manifest first = storeChanges(replay, base).withImage(newImage);
+            NewTimeline.Start made = timeline().begin(replay.pgdata(), newImage, image, replay::storeChanges);
+            Manifest first = made.manifest();
             times.ended("store");
             // The files of a masked branch must be gone before it exists, because they had the original values.
             if (preparation.isEmpty()) {
@@ -124,13 +139,13 @@ record SealReplay(
             }
             Sealed sealed = new Sealed(
                     newImage,
-                    base,
+                    made.base(),
                     found.cut(),
                     found.lastCommitAt(Blocking.await(summary)),
                     kept.preparedTransactions(),
                     store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + Blocking.await(loginBytes));
             Origin origin = new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
-            return new Result(origin, PgControl.read(replay.pgdata()), kept, promoted.databaseName(), found, wal.end());
+            return new Result(origin, made.control(), kept, promoted.databaseName(), found, wal.end());
         } finally {
             preparation.ifPresent(PreparationRun::release);
             FileTree.delete(fetched);
@@ -142,11 +157,11 @@ record SealReplay(
     Origin copy(Result other, SnapshotCopy files) throws IOException {
         times.ended("choose");
         long storedBefore = store.addedBytes();
-        TimelineBase base = newBase(other.control());
-        byte[] control = other.control().contentAs(base.systemIdentifier(), newNonce());
+        TimelineBase base = timeline().newBase(other.control());
+        byte[] control = other.control().contentAs(base.systemIdentifier(), NewTimeline.newNonce());
         Path scratch = replayer.directories().scratch(request.timeline());
         Parallel.Both<Manifest, Long> stored = Parallel.both(
-                () -> files.to(store, target(other.control(), base), "global/pg_control", control, scratch),
+                () -> files.to(store, timeline().target(other.control(), base), "global/pg_control", control, scratch),
                 () -> storeLogins(other.kept()));
         Manifest first = stored.first().withSystemIdentifier(base.systemIdentifier());
         times.ended("copy");
@@ -155,17 +170,6 @@ record SealReplay(
         Sealed sealed =
                 new Sealed(same.image(), base, same.cut(), same.lastCommitAt(), same.preparedTransactions(), bytes);
         return new Origin(sealed, other.origin().source(), request.owner(), clock.instant(), first);
-    }
-
-    /** A move replays on the new build too, because WAL depends on neither ICU nor the extensions that tenants have. */
-    private String newImage() throws IOException {
-        try {
-            return request.build().isPresent()
-                    ? replayer.images().copyFor(request.image(), request.build().get())
-                    : request.image();
-        } catch (MissingBuildException e) {
-            throw new SealRefusedException(String.valueOf(e.getMessage()), false);
-        }
     }
 
     /** A move runs the functions in the tenant's indexes, so they get the same limits as in a writer. */
@@ -187,34 +191,22 @@ record SealReplay(
         return DataDirectory.imageManifest(image, request.image(), request.source());
     }
 
-    /** The first session would otherwise wait for each block of the roles and the databases in turn. */
-    private static void fetchSharedCatalogs(Replay replay, Manifest manifest) {
-        List<BlockRange> blocks = manifest.files().stream()
-                .filter(file -> file.path().startsWith("global/") && file.storedBlocks() > 0)
-                .flatMap(file -> RelationFile.parse(file.path()).stream())
-                .map(relation -> new BlockRange(relation, 0, CATALOG_BLOCKS))
-                .toList();
-        replay.files()
-                .through()
-                .ifPresent(agent -> agent.fetch(blocks).exceptionally(e -> {
-                    LOG.debug("shared catalogs could not be fetched ahead: timeline={}", manifest.timeline(), e);
-                    return null;
-                }));
-    }
-
     /** The server has shut down cleanly when this returns. */
     private Promoted promote(
-            Replay replay, Supplier<String> name, PgWalDirectory wal, Optional<PreparationRun> preparation)
+            Replay replay,
+            Supplier<String> name,
+            PgWalDirectory wal,
+            Optional<PreparationRun> preparation,
+            Optional<MajorUpgrade> upgrade)
             throws IOException {
         times.ended("wal");
-        Duration deadline = replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
+        Duration deadline = deadline();
         Path sockets = replayer.directories().makeSockets(request.timeline(), Promotion.SOCKET, replayer.user());
         try {
             Promotion server = Promotion.start(replay, wal, sockets, deadline, libraries(replay), preparation);
             times.ended("replay");
-            if (request.build().isPresent()) {
-                BuildChange.run(server.socket(), request.build().get(), deadline);
-                times.ended("indexes");
+            if (request.build().isPresent() && !request.contents().isBranch()) {
+                BuildChange.requireMovable(server.socket(), request.build().get(), deadline);
             }
             String databaseName = name.get();
             SealStatements statements = new SealStatements(server.socket(), deadline);
@@ -223,6 +215,10 @@ record SealReplay(
                 statements.removeOutdatedPasswords(request.shared().get());
             }
             times.ended("sql");
+            if (request.build().isPresent() && upgrade.isEmpty()) {
+                BuildChange.run(server.socket(), request.build().get(), deadline);
+                times.ended("indexes");
+            }
             if (preparation.isPresent()) {
                 server.prepare(preparation.get());
                 times.ended("prepare");
@@ -234,6 +230,9 @@ record SealReplay(
                         request.passwords(),
                         request.shared().map(SharedLogins::ids).orElse(Map.of()));
             }
+            if (upgrade.isPresent()) {
+                upgrade.get().prepare(server.socket());
+            }
             server.shutDown();
             times.ended("shutdown");
             return new Promoted(databaseName, kept);
@@ -242,46 +241,11 @@ record SealReplay(
         }
     }
 
-    /** Writes the new timeline's control file. Its WAL begins after the private server's, whose LSNs are in pages. */
-    private TimelineBase renew(Path pgdata, Path image) throws IOException {
-        PgControl last = PgControl.read(pgdata);
-        int segmentSize = last.segmentSize();
-        Lsn start = Lsn.max(last.shutdownEnd(), request.notBefore())
-                .plus(segmentSize - 1L)
-                .segmentStart(segmentSize);
-        PgControl control = last.beginningAt(start, PgControl.read(image));
-        TimelineBase base = newBase(control);
-        control.writeAs(pgdata, base.systemIdentifier(), newNonce());
-        return base;
+    private Duration deadline() {
+        return replayer.settings().redoDeadline().multipliedBy(REDO_DEADLINES);
     }
 
-    private TimelineBase newBase(PgControl control) {
-        long systemIdentifier = RANDOM.nextLong(1, Long.MAX_VALUE);
-        Lsn start = control.checkpoint().segmentStart(control.segmentSize());
-        return new TimelineBase(
-                request.timeline(), systemIdentifier, control.segmentSize(), start, control.firstWal(systemIdentifier));
-    }
-
-    private static byte[] newNonce() {
-        byte[] nonce = new byte[PgControl.NONCE_LENGTH];
-        RANDOM.nextBytes(nonce);
-        return nonce;
-    }
-
-    private Manifest storeChanges(Replay replay, TimelineBase base) throws IOException {
-        return replay.storeChanges(store, target(PgControl.read(replay.pgdata()), base))
-                .withSystemIdentifier(base.systemIdentifier());
-    }
-
-    /** A seal does not compact, because the first row waits for it, and it would store what the source has already. */
-    private SnapshotBuilder.Target target(PgControl control, TimelineBase base) {
-        return new SnapshotBuilder.Target(
-                TimelineBase.CREATION,
-                control.redo(),
-                base.end(),
-                clock,
-                RANDOM.nextLong(),
-                ManifestFormat.UNCHANGED,
-                false);
+    private NewTimeline timeline() {
+        return new NewTimeline(request, store, clock);
     }
 }

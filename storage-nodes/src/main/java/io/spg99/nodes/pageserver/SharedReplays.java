@@ -69,6 +69,9 @@ final class SharedReplays {
     private final Semaphore servers =
             new Semaphore(Math.max(2, Runtime.getRuntime().availableProcessors() / 2), true);
 
+    /** A move to another build can rebuild indexes for minutes, which must delay no branch. */
+    private final Semaphore moves = new Semaphore(servers.availablePermits(), true);
+
     /** The least recently used one first. Guarded by this. */
     private final SequencedMap<Key, Moment> moments = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -79,14 +82,15 @@ final class SharedReplays {
     /** Returns the replay step of one seal. */
     SealProtocol.Replay of(SealRequest request, SealReplay replay) {
         Supplier<String> ownName = request.owner()::name;
-        if (request.prepare().isPresent()) {
+        if (PreparationQueues.takes(request)) {
             // PreparationQueues limits these, so that a tenant's slow script delays no other seal.
             return (start, wal) -> replay.run(start, wal, ownName).origin();
         }
         return isPlainBranch(request)
                 ? (start, wal) -> new Attempt(moment(key(request, start, wal)), replay, ownName.get(), start, wal).run()
-                : (start, wal) ->
-                        with(servers, () -> replay.run(start, wal, ownName)).origin();
+                : (start, wal) -> with(
+                                request.build().isPresent() ? moves : servers, () -> replay.run(start, wal, ownName))
+                        .origin();
     }
 
     /** Comparing whole requests keeps out every further option that makes a result differ. */

@@ -29,8 +29,11 @@ import io.spg99.storage.object.ForwardingObjectStore;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
@@ -82,13 +85,14 @@ final class TestTimelines implements AutoCloseable {
 
     static final String DATABASE = "app";
     static final TimelineOwner OWNER = new TimelineOwner("id", "tenant", DATABASE);
-    private static final String ROLE = "tnt_test";
+    static final String ROLE = "tnt_test";
 
     final Path root;
     final OsUser user;
     final PostgresBinaries binaries;
     final LocalObjectStore objects;
     final BaseImages images;
+    final PostgresBuilds builds;
     final TestCa pki;
     final TlsIdentity compute;
     final TlsIdentity pageserver;
@@ -108,11 +112,28 @@ final class TestTimelines implements AutoCloseable {
     }
 
     private TestTimelines(Path root) throws Exception {
+        this(root, TestServers.shared().binaries());
+    }
+
+    /** The bundled build is the standard one, and each entry of {@code root/builds} is an added one. */
+    static TestTimelines withAddedBuilds() throws Exception {
+        return new TestTimelines(
+                TestServers.reachableDirectory("spg99-pages-"),
+                TestServers.shared().binaries(PostgresMajor.BUNDLED));
+    }
+
+    private TestTimelines(Path root, PostgresBinaries binaries) throws Exception {
         this.root = root;
         user = TestServers.shared().user();
-        binaries = TestServers.shared().binaries();
+        this.binaries = binaries;
         objects = new LocalObjectStore(root.resolve("objects"));
-        images = new BaseImages(binaries, user, objects, root.resolve("images"));
+        builds = new PostgresBuilds(
+                binaries,
+                () -> binaries,
+                new BuildDirectories(List.of(root.resolve("builds"))),
+                root.resolve("added"),
+                user);
+        images = new BaseImages(builds, user, objects, root.resolve("images"));
         images.ensure();
         pki = new TestCa(Files.createDirectory(root.resolve("pki")));
         compute = pki.issue(TlsIdentity.COMPUTE);
@@ -157,6 +178,26 @@ final class TestTimelines implements AutoCloseable {
             @Override
             public Path files(String image) throws IOException {
                 return images.files(image);
+            }
+
+            @Override
+            public Optional<PostgresBinaries> programs(String image) throws IOException {
+                return images.programs(image);
+            }
+
+            @Override
+            public String copyFor(String image, String build) throws IOException {
+                return images.copyFor(image, build);
+            }
+
+            @Override
+            public List<PostgresBinaries> addedBuilds() {
+                return builds.added();
+            }
+
+            @Override
+            public void layOutUpgradeTarget(String image, Path pgdata) throws IOException {
+                images.layOutUpgradeTarget(image, pgdata);
             }
         };
     }
@@ -300,6 +341,7 @@ final class TestTimelines implements AutoCloseable {
         final MeterRegistry meters;
         private final Optional<ReadThroughCaches> cache;
         private Profile profile = Profile.L1;
+        String image = images.key();
         final TestProbe<QuorumEvent> events = safekeepers.kit().createTestProbe(QuorumEvent.class);
         final ActorRef<QuorumCommand> quorum;
         private int generation = TimelineBase.CREATION;
@@ -425,11 +467,11 @@ final class TestTimelines implements AutoCloseable {
         RedoJob running(Lsn end) {
             QuorumReply.Prepared begun = current.orElseThrow();
             return new RedoJob(
-                    base, images.key(), begun.history().append(begun.generation(), begun.end()), end, begun.sources());
+                    base, image, begun.history().append(begun.generation(), begun.end()), end, begun.sources());
         }
 
         RedoJob job(QuorumReply.Prepared prepared) {
-            return new RedoJob(base, images.key(), prepared.history(), prepared.end(), prepared.sources());
+            return new RedoJob(base, image, prepared.history(), prepared.end(), prepared.sources());
         }
 
         /** Starts the next generation. */
@@ -452,7 +494,7 @@ final class TestTimelines implements AutoCloseable {
                                     "db-" + base.timeline(),
                                     database,
                                     ROLE,
-                                    images.key(),
+                                    image,
                                     base,
                                     prepared.generation(),
                                     configured,

@@ -1,0 +1,141 @@
+package io.spg99.nodes.pageserver;
+
+import static io.spg99.storage.agent.Statements.column;
+import static io.spg99.storage.agent.Statements.execute;
+
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.UpgradeObstacles;
+import io.spg99.storage.file.ClassPathText;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.snapshot.UpgradeFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The SQL of a major upgrade, before and after pg_upgrade. All methods block.
+ *
+ * @param build the name of the new build
+ * @param limit for each statement
+ */
+record UpgradeStatements(String build, Duration limit) {
+
+    private static final int MOST_LISTED = 100;
+    private static final int MOST_OBSTACLES = 5;
+
+    /** Some minor releases store this option for every column, and others refuse it. */
+    private static final String REMOVE_COLUMN_VERSIONS = """
+            UPDATE pg_attribute SET attoptions = (SELECT array_agg(o) FROM unnest(attoptions) o WHERE o !~ '^pg_attver=')
+            WHERE attoptions::text ~ 'pg_attver='""";
+
+    private static final String FILES = """
+            SELECT pg_relation_filepath(oid) FROM pg_class LEFT JOIN pg_index ON indexrelid = oid
+            WHERE pg_relation_filepath(oid) IS NOT NULL AND relpersistence <> 't' AND indisvalid IS NOT FALSE
+              AND (oid >= 16384 AND relkind <> 'S' OR coalesce(indrelid, oid) = 'pg_largeobject'::regclass) =""";
+
+    private static final String UNDO = """
+            DO $$ DECLARE step text; BEGIN FOR step IN TABLE %1$s LOOP EXECUTE step; END LOOP; END $$;
+            DROP TABLE %1$s""";
+
+    /** The script grants rights to the role that runs it, so that is the owner wherever PostgreSQL allows it. */
+    private static final String UPDATE_EXTENSIONS = """
+            SELECT format('SET ROLE %s; ALTER EXTENSION %I UPDATE; RESET ROLE',
+                CASE WHEN NOT superuser OR trusted AND has_database_privilege(extowner, current_database(), 'CREATE')
+                     THEN extowner::regrole::text ELSE 'NONE' END, extname)
+            FROM pg_extension JOIN pg_available_extensions e ON e.name = extname AND extversion <> default_version,
+                LATERAL (SELECT * FROM pg_available_extension_versions WHERE name = extname AND version = default_version) v
+            ORDER BY oid""";
+
+    /** The library spg99_upgrade has hidden them. */
+    private static final String SHOW_DOMAIN_CHECKS = "UPDATE pg_constraint SET contype = 'c' WHERE contype = 'h'";
+
+    /**
+     * From 18 on, text search and pg_trgm take the case of letters from the default collation instead of LC_CTYPE. With
+     * ICU, or with the LC_CTYPE of the oldest images, that changes letters which are in common use.
+     */
+    private static final String COMMON_LETTERS_DIFFER = """
+            SELECT datname FROM pg_database
+            WHERE datname = current_database() AND (datlocprovider = 'i' OR datlocprovider = 'b' AND datctype = 'C')""";
+
+    /** pg_upgrade keeps all statistics but the extended ones. This server cannot reach a foreign partition. */
+    private static final String WITHOUT_STATISTICS = """
+            WITH RECURSIVE remote (relation) AS (
+                SELECT ftrelid FROM pg_foreign_table UNION SELECT inhparent FROM remote JOIN pg_inherits ON inhrelid = relation)
+            SELECT oid::regclass::text FROM pg_class c
+            WHERE oid >= 16384 AND relkind IN ('r', 'm', 'p') AND oid NOT IN (TABLE remote)
+              AND (EXISTS (SELECT FROM pg_statistic_ext WHERE stxrelid = c.oid)
+                   OR NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid) AND pg_relation_size(oid) > 0)""";
+
+    /** Runs on the old version. Afterwards only pg_upgrade can use the data directory. */
+    UpgradeFiles.Relations prepare(Path socket, PostgresBinaries target) throws SQLException, IOException {
+        try (Connection agent = AgentSession.open(socket, limit);
+                Connection tenant = BuildChange.openTenant(socket, limit)) {
+            refuseObstacles(tenant, target);
+            execute(tenant, script("before-in-tenant.sql") + REMOVE_COLUMN_VERSIONS);
+            UpgradeFiles.Relations relations = new UpgradeFiles.Relations(
+                    Integer.parseInt(
+                            column(agent, "SELECT min(oid) FROM pg_database").getFirst()),
+                    Set.copyOf(column(tenant, FILES + " false")),
+                    Set.copyOf(column(tenant, FILES + " true")));
+            execute(agent, script("before-in-agent.sql") + REMOVE_COLUMN_VERSIONS);
+            return relations;
+        }
+    }
+
+    private void refuseObstacles(Connection tenant, PostgresBinaries target) throws SQLException, IOException {
+        new BuildChange(tenant, build)
+                .refuseExtensions(
+                        column(tenant, "SELECT extname FROM pg_extension WHERE extname <> 'spg99' ORDER BY 1").stream()
+                                .filter(name ->
+                                        !Files.exists(target.extensions().resolve(name + ".control")))
+                                .toList());
+        List<String> obstacles = column(tenant, UpgradeObstacles.QUERY);
+        if (!obstacles.isEmpty()) {
+            throw new SealRefusedException(
+                    obstacles.stream().limit(MOST_OBSTACLES).collect(Collectors.joining("; ")), false);
+        }
+    }
+
+    /** Runs on the new version, and returns the indexes that a user may have to rebuild. */
+    List<String> finish(Path socket, boolean icuChanges) throws SQLException, IOException {
+        try (Connection agent = AgentSession.open(socket, "template1", "", limit);
+                // This session begins before the tenant's defaults are back.
+                Connection tenant = AgentSession.open(socket, AgentSession.UNNAMED_DATABASE, "", limit)) {
+            execute(agent, UNDO.formatted("public.upgrade_undo"));
+            execute(tenant, UNDO.formatted("spg99.upgrade_undo"));
+            BuildChange change = new BuildChange(tenant, build);
+            change.requireExtensions();
+            for (String update : column(tenant, UPDATE_EXTENSIONS)) {
+                execute(tenant, update);
+            }
+            execute(tenant, SHOW_DOMAIN_CHECKS);
+
+            List<String> withLetters = column(tenant, script("letter-indexes.sql"));
+            List<String> outdated = new ArrayList<>(icuChanges ? change.icuIndexes() : List.of());
+            if (!column(tenant, COMMON_LETTERS_DIFFER).isEmpty()) {
+                outdated.addAll(withLetters);
+            }
+            Set<String> rebuilt = change.adapt(outdated);
+            for (String table : column(tenant, WITHOUT_STATISTICS)) {
+                // Like an index build, this evaluates expressions with the rights of the table's owner.
+                execute(tenant, "ANALYZE ONLY " + table);
+            }
+            return withLetters.stream()
+                    .filter(index -> !rebuilt.contains(index))
+                    .limit(MOST_LISTED)
+                    .toList();
+        }
+    }
+
+    private static String script(String name) {
+        return ClassPathText.read(UpgradeStatements.class, "upgrade/" + name);
+    }
+}

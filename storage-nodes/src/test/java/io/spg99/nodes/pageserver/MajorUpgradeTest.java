@@ -1,0 +1,312 @@
+package io.spg99.nodes.pageserver;
+
+import static io.spg99.nodes.pageserver.Workload.ask;
+import static io.spg99.nodes.pageserver.Workload.run;
+import static io.spg99.testing.rules.Limits.HANG;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.compute.generation.ComputeNode;
+import io.spg99.compute.generation.WriterRules;
+import io.spg99.nodes.pageserver.TestTimelines.Timeline;
+import io.spg99.nodes.pageserver.prepare.Preparer;
+import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.file.ClassPathText;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.object.ForwardingObjectStore;
+import io.spg99.storage.object.ObjectRange;
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.storage.postgres.Programs;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.snapshot.Origin;
+import io.spg99.storage.socket.SocketSecret;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Seals that upgrade a database of the bundled build to PostgreSQL 18, with the real pg_upgrade. */
+@Slow
+class MajorUpgradeTest {
+
+    private static final String DATABASE = "postgres";
+    private static final String AS_TENANT = "SET SESSION AUTHORIZATION " + TestTimelines.ROLE;
+
+    /** Dumps do not show these. */
+    private static final String OWNERS = """
+            SELECT string_agg(fact, E'\\n' ORDER BY fact) FROM (
+                SELECT concat_ws(' ', extname, extowner::regrole) FROM pg_extension
+                UNION ALL SELECT concat_ws(' ', oid, rolname) FROM pg_authid WHERE rolname !~ '^pg_'
+                UNION ALL SELECT concat_ws(' ', oid, datname, datistemplate, dathasloginevt, datacl) FROM pg_database
+                UNION ALL SELECT slot_name FROM pg_replication_slots
+                UNION ALL SELECT concat_ws(' ', pg_describe_object(classid, objid, 0), refobjid::regrole)
+                    FROM pg_shdepend WHERE deptype = 'o') AS facts (fact)""";
+
+    private static TestTimelines timelines;
+    private static RedoWorker worker;
+    private static String build;
+    private static Timeline source;
+
+    private static String dump;
+    private static String owners;
+    private static String bigFile;
+    private static Manifest patched;
+    private static Lsn upgradable;
+    private static Lsn withFailingFunction;
+    private static Lsn withObstacles;
+    private static Lsn withPrepared;
+
+    @BeforeAll
+    static void begin() throws Exception {
+        timelines = TestTimelines.withAddedBuilds();
+        Path builds = FileTree.makeOpen(timelines.root.resolve("builds"));
+        assumeTrue(
+                TestServers.link("postgres-18", builds.resolve("new"))
+                        && TestServers.link("pgvector", builds.resolve("old")),
+                "conda-forge's PostgreSQL 17 and 18 are not installed: run .ci/install");
+        build = timelines.builds.preferred(PostgresMajor.V18, name -> true).orElseThrow();
+        worker = timelines.redoWorker(timelines.objects).withPatches(() -> true);
+        source = timelines.timeline(timelines.newBase(), DATABASE, TimelineBase.CREATION);
+        source.start();
+        try (Connection agent = source.connect();
+                Connection tenant = source.connect()) {
+            run(tenant, AS_TENANT);
+            fill(agent, tenant);
+            dump = dump(source);
+            owners = ask(agent, OWNERS);
+            upgradable = position(agent);
+            run(tenant, "CREATE OR REPLACE FUNCTION definer() RETURNS int IMMUTABLE RETURN 1 / 0");
+            withFailingFunction = position(agent);
+            run(
+                    tenant,
+                    "CREATE TYPE language AS (configuration regconfig); CREATE TABLE texts (languages language[])",
+                    "CREATE TABLE child () INHERITS (big); ALTER TABLE child ALTER i DROP NOT NULL",
+                    "CREATE SCHEMA binary_upgrade CREATE TABLE skipped ()",
+                    "CREATE VIEW slow AS SELECT query FROM pg_stat_statements");
+            withObstacles = position(agent);
+            run(tenant, "BEGIN", "INSERT INTO texts DEFAULT VALUES", "PREPARE TRANSACTION 'open'");
+            withPrepared = position(agent);
+        }
+        source.stop();
+        archive(source);
+    }
+
+    private static void fill(Connection agent, Connection tenant) throws SQLException {
+        run(
+                tenant,
+                "CREATE TABLE big (i int PRIMARY KEY, n int, v bytea) WITH (fillfactor = 90, autovacuum_enabled = off)",
+                "INSERT INTO big SELECT i, 0, sha512(i::text::bytea) FROM generate_series(1, 60000) i",
+                "ANALYZE big");
+        publish(agent);
+        run(tenant, "UPDATE big SET n = 1 WHERE i % 25 = 0", "VACUUM big");
+        run(tenant, ClassPathText.read(MajorUpgradeTest.class, "before-upgrade.sql"));
+        assertThrows(
+                SQLException.class, () -> run(tenant, "CREATE UNIQUE INDEX CONCURRENTLY invalid ON notes (later)"));
+        // With logical replication, the tenant's user can create such a publication itself.
+        run(
+                agent,
+                "CREATE PUBLICATION everything FOR ALL TABLES",
+                "ALTER PUBLICATION everything OWNER TO " + TestTimelines.ROLE);
+        // The agent adds these functions to the databases of the oldest images.
+        run(agent, ClassPathText.read(ComputeNode.class, "ctype.sql"));
+        // A replay would continue the sequence at a later value.
+        run(tenant, "SELECT setval('notes_id_seq', 500)");
+        bigFile = ask(agent, "SELECT pg_relation_filepath('big')");
+        patched = publish(agent);
+    }
+
+    private static Manifest publish(Connection agent) throws SQLException {
+        run(agent, "CHECKPOINT");
+        Lsn flushed = position(agent);
+        Awaitility.await("the quorum position")
+                .until(() -> !source.quorumPosition().isBefore(flushed));
+        return source.publish(worker, agent);
+    }
+
+    private static Lsn position(Connection agent) throws SQLException {
+        return Lsn.parse(ask(agent, "SELECT pg_current_wal_flush_lsn()"));
+    }
+
+    private static QuorumReply.Prepared archive(Timeline timeline) throws IOException {
+        QuorumReply.Prepared ended = timeline.prepare();
+        new WalUploader(timelines.objects, timelines.pageserver, () -> true)
+                .archive(timeline.base, ended.history(), ended.end(), ended.sources());
+        return ended;
+    }
+
+    @AfterAll
+    static void end() throws IOException {
+        timelines.close();
+    }
+
+    /** The update of amcheck adds a function, on which the owner gets a right. */
+    private static String dump(Timeline timeline) throws IOException {
+        List<String> command = List.of(
+                timelines.builds.named(build).program("pg_dumpall").toString(),
+                "--restrict-key=same",
+                "--host=" + timeline.socket().getParent(),
+                "--port=" + timeline.socket().toString().replaceAll(".*\\.", ""),
+                "--username=" + AgentSession.SUPERUSER);
+        return Programs.run(command, Map.of("PGPASSWORD", SocketSecret.of(timeline.socket())), "", HANG)
+                .replaceAll("(?m)^(--.*|GRANT .*gin_index_check.*)?\n", "");
+    }
+
+    private static SealRequest upgrade(Timeline from, Lsn at, String to) {
+        return request(from.image, from.base, at, Optional.of(to));
+    }
+
+    private static SealRequest request(String image, TimelineBase from, Lsn at, Optional<String> to) {
+        return new SealRequest(
+                TestTimelines.newId(),
+                image,
+                from,
+                new SealRequest.Cut(at, Optional.of(at), Optional.empty()),
+                Lsn.ZERO,
+                SealRequest.Contents.UNCHANGED,
+                new TimelineOwner("id", "tenant", DATABASE),
+                to);
+    }
+
+    private static Sealed seal(SealRequest request, ObjectStore objects) throws IOException {
+        WriterRules rules = new WriterRules(timelines.binaries, timelines.images, ConfigFactory.load());
+        return timelines
+                .sealer(timelines.binaries, objects)
+                .with(new Preparer(rules, HANG))
+                .seal(request);
+    }
+
+    private static void assertRefused(SealRequest request, String... reasons) throws IOException {
+        String message = String.valueOf(assertThrows(SealRefusedException.class, () -> seal(request, timelines.objects))
+                .getMessage());
+        for (String reason : reasons) {
+            assertTrue(message.contains(reason), message);
+        }
+        assertEquals(Optional.empty(), Origin.read(timelines.objects, request.timeline()));
+        assertEquals(List.of(), FileTree.children(timelines.root.resolve("seals")));
+    }
+
+    @Test
+    void anUpgradeKeepsEverything_readsNoTable_andRunsNoCodeOfTheTenantAsASuperuser() throws Exception {
+        // Every seal checks the newest layers of its source, but not those which that source has inherited.
+        TimelineBase restored = seal(
+                        request(source.image, source.base, upgradable, Optional.empty()), timelines.objects)
+                .base();
+        SealRequest request = request(source.image, restored, restored.end(), Optional.of(build));
+        AtomicLong read = new AtomicLong();
+
+        Sealed sealed = seal(request, countingSourceReads(read));
+
+        long tableBytes = patched.file(bigFile).orElseThrow().size();
+        assertTrue(read.get() < tableBytes / 5, "read=" + read + " table=" + tableBytes);
+        assertTrue(Origin.read(timelines.objects, request.timeline())
+                .orElseThrow()
+                .first()
+                .file("spg99_patches/" + bigFile)
+                .isPresent());
+        assertEquals(List.of("public.notes_trigrams", "public.notes_words"), sealed.affectedIndexes());
+        assertEquals(sealed.affectedIndexes(), seal(request, timelines.objects).affectedIndexes());
+        Timeline upgraded = timelines.timeline(sealed.base(), DATABASE, TimelineBase.CREATION);
+        upgraded.image = sealed.image();
+        upgraded.start();
+        assertIterableEquals(dump.lines().toList(), dump(upgraded).lines().toList());
+        try (Connection connection = upgraded.connect()) {
+            assertEquals(owners, ask(connection, OWNERS));
+            assertIsReadyForUse(connection);
+        }
+        upgraded.kill();
+        QuorumReply.Prepared ended = archive(upgraded);
+        assertRefused(
+                upgrade(upgraded, ended.end(), PostgresBuilds.BUNDLED), "PostgreSQL 17 cannot read the data of 18");
+    }
+
+    private static ObjectStore countingSourceReads(AtomicLong bytes) {
+        return new ForwardingObjectStore(timelines.objects) {
+            @Override
+            public List<byte[]> read(List<ObjectRange> ranges) throws IOException {
+                ranges.stream()
+                        .filter(range ->
+                                range.key().contains(source.base.timeline().value()))
+                        .forEach(range -> bytes.addAndGet(range.length()));
+                return super.read(ranges);
+            }
+        };
+    }
+
+    private static void assertIsReadyForUse(Connection connection) throws SQLException {
+        assertEquals("7", ask(connection, "SELECT uuid_extract_version(uuidv7())"));
+        assertEquals(
+                "0",
+                ask(
+                        connection,
+                        "SELECT count(*) FROM pg_available_extensions WHERE installed_version <> default_version"));
+        assertEquals("big computed notes parts_one titles", ask(connection, """
+                SELECT string_agg(DISTINCT tablename, ' ') FROM pg_stats
+                WHERE tablename IN ('big', 'computed', 'notes', 'parts_one', 'titles')"""));
+        assertEquals("1", ask(connection, "SELECT count(n_distinct) FROM pg_stats_ext"));
+        assertEquals("0", ask(connection, "SELECT count(*) FROM spg99.renew_ctype()"));
+        run(connection, "SELECT bt_index_check(oid, true) FROM pg_class WHERE relam = 403 AND relkind = 'i'");
+        assertEquals(
+                "0",
+                ask(
+                        connection,
+                        "SELECT count(*) FROM pg_class, verify_heapam(oid, check_toast => true) WHERE relam = 2"));
+        run(connection, AS_TENANT, "INSERT INTO scratch DEFAULT VALUES", "SELECT gin_index_check('notes_words')");
+        assertEquals(
+                "23514",
+                assertThrows(SQLException.class, () -> run(connection, "INSERT INTO parts VALUES (0)"))
+                        .getSQLState());
+    }
+
+    @Test
+    void aFailureOfPgUpgradeNamesItsObject_andLeavesNothing() throws IOException {
+        assertRefused(
+                upgrade(source, withFailingFunction, build),
+                "pg_upgrade has failed at INDEX computed_n: division by zero");
+    }
+
+    @Test
+    void whatAnUpgradeCannotKeepIsRefusedWithItsRemedy() throws IOException {
+        assertRefused(
+                upgrade(source, withObstacles, build),
+                "public.texts.languages has the type",
+                "public.child.i allows NULL",
+                "schema binary_upgrade",
+                "view public.slow");
+        assertRefused(upgrade(source, withPrepared, build), "prepared transactions", "open");
+    }
+
+    @Test
+    void withoutAllProgramsOfTheOldVersion_anUpgradeNamesTheCommandThatAddsThem() throws IOException {
+        Path old = timelines.root.resolve("builds/old");
+        Path hidden = Files.move(old, old.resolveSibling(".old"));
+        try {
+            assertRefused(upgrade(source, upgradable, build), "'spg99 postgres add' on each Pageserver");
+        } finally {
+            Files.move(hidden, old);
+        }
+    }
+}

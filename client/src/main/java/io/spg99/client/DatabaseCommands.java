@@ -99,6 +99,7 @@ final class DatabaseCommands {
                 HistoryCommand.command(),
                 RestoreCommands.restore(),
                 RestoreCommands.reset(),
+                UpgradeCommand.command(),
                 DiffCommand.command(),
                 IntegrityCommands.verify(),
                 IntegrityCommands.repair(),

@@ -1,8 +1,11 @@
 package io.spg99.client;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -34,7 +37,8 @@ final class OperationCommands {
             Json operation = call.api().get(PATH + Api.path(call.required("--id")));
             if (call.output().isTable()) {
                 sayLosses(call, operation);
-                operation.fields().remove("losses");
+                UpgradeCommand.sayResult(call, operation);
+                operation.fields().keySet().removeAll(List.of("losses", "upgrade"));
             }
             call.printOne(operation);
             return;
@@ -87,6 +91,10 @@ final class OperationCommands {
      * no record, as on a server of an earlier release. The caller then has to watch the object itself.
      */
     static Optional<Json> awaitEnd(Call call, String what, Json accepted) {
+        return awaitEnd(call, what, accepted, progress -> {});
+    }
+
+    private static Optional<Json> awaitEnd(Call call, String what, Json accepted, Consumer<String> onProgress) {
         Json id = accepted.get("operation_id");
         if (id.isNull()) {
             return Optional.empty();
@@ -97,13 +105,30 @@ final class OperationCommands {
                 what,
                 running,
                 Watch.despiteOutages(() -> call.api().find(PATH + Api.path(id.text())), running),
-                now -> now.filter(operation -> operation.text("state").equals("running"))
-                        .isEmpty());
+                now -> {
+                    now.filter(operation -> !operation.isNull("progress"))
+                            .ifPresent(operation -> onProgress.accept(operation.text("progress")));
+                    return now.filter(operation -> operation.text("state").equals("running"))
+                            .isEmpty();
+                });
     }
 
     /** The same, and it fails with the operation's error unless that has succeeded. */
     static Optional<Json> awaitSuccess(Call call, String what, Json accepted) {
-        Optional<Json> ended = awaitEnd(call, what, accepted);
+        return requireSuccess(what, awaitEnd(call, what, accepted));
+    }
+
+    /** The same, and it names each step once. */
+    static Optional<Json> awaitWithProgress(Call call, String what, Json accepted) {
+        Set<String> said = new HashSet<>();
+        return requireSuccess(what, awaitEnd(call, what, accepted, progress -> {
+            if (said.add(progress)) {
+                call.say(what + ": " + progress);
+            }
+        }));
+    }
+
+    private static Optional<Json> requireSuccess(String what, Optional<Json> ended) {
         ended.filter(operation -> !operation.text("state").equals("succeeded")).ifPresent(operation -> {
             throw Failure.failed(what + ": " + operation.text("error"));
         });

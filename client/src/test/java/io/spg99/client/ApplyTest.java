@@ -299,4 +299,16 @@ class ApplyTest {
                 () -> DesiredState.parse("tenants: {acme: {databases: {shop: {allowed_addresses: null}}}}"
                         .getBytes(StandardCharsets.UTF_8)));
     }
+
+    @Test
+    void aFileChoosesTheVersionOfANewDatabaseAndUpgradesNone() {
+        platform.find("acme", "shop").orElseThrow().with("postgres_version", 17);
+        platform.answers.put("/v2/database-settings", new Api.Answer(200, "{\"postgres_versions\": [17, 18]}"));
+        String file = "tenants: {acme: {databases: {%s: {postgres_version: %s}}}}";
+
+        assertTrue(apply(file.formatted("shop", "17")).err().startsWith("Nothing to change"));
+        assertTrue(apply(file.formatted("shop", "18")).err().contains("'spg99 db upgrade acme/shop --to 18'"));
+        assertTrue(apply(file.formatted("blog", "19"), "--dry-run").err().contains("does not offer PostgreSQL 19"));
+        assertTrue(apply(file.formatted("blog", "'18'")).out().endsWith("postgres_version 18\n"));
+    }
 }

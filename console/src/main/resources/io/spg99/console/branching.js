@@ -9,6 +9,7 @@ import { NOW } from './moments.js';
 import { awaitEnd } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
+import { offeredVersions, versionOf, versionView } from './versions.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -24,14 +25,15 @@ let lastPreview;
 /**
  * @param {Database} parent
  * @param {Moment} moment
- * @param {{name: string, life: string, keepPasswords: boolean, preparation?: object}} branch an empty life never ends
+ * @param {{name: string, life: string, keepPasswords: boolean, preparation?: object, version?: number}} branch an empty life never ends
  * @returns {Promise<Database & {dsn: string}>} as soon as it can be used
  */
-async function create(parent, { at }, { name, life, keepPasswords, preparation }) {
+async function create(parent, { at }, { name, life, keepPasswords, preparation, version }) {
   const made = await post(`/v2/tenants/${encodeURIComponent(parent.tenant)}/dbs`, {
     name,
     from: { database: parent.name, at, keep_passwords: keepPasswords, ...preparation },
     expires_at: life || null,
+    postgres_version: version,
   });
   const record = await awaitEnd(made);
   if (record && record.state !== 'succeeded') {
@@ -53,7 +55,9 @@ export function keepPasswordsView() {
 
 /** @param {Database} parent @param {Moment} [moment] */
 export function askToBranch(parent, moment = NOW) {
-  ask({
+  /** @type {number[]} */
+  let higher = [];
+  const redraw = ask({
     title: t('branch_title', parent),
     action: t('create'),
     view: () => html`<p>${momentView(moment)}</p>
@@ -64,11 +68,17 @@ export function askToBranch(parent, moment = NOW) {
           ${LIVES.map((life) => html`<option value=${life}>${t(`r_${life}`)}</option>`)}
         </select></label
       >
-      ${keepPasswordsView()} ${preparationView()}`,
+      ${versionView(t('version_of_parent'), higher)} ${keepPasswordsView()} ${preparationView()}`,
     work: async (form) => {
       const [name, life] = ['name', 'life'].map((field) => String(form.get(field)));
-      showBranch(await create(parent, moment, { name, life, keepPasswords: form.has('keep_passwords'), preparation: preparationOf(form) }));
+      const keepPasswords = form.has('keep_passwords');
+      showBranch(await create(parent, moment, { name, life, keepPasswords, preparation: preparationOf(form), version: versionOf(form) }));
     },
+  });
+  offeredVersions().then(({ postgres_versions: versions = [] }) => {
+    // At an earlier moment, the parent may have had the lowest version.
+    higher = versions.slice(1).filter((version) => moment.at !== NOW.at || version > (parent.postgres_version ?? 0));
+    redraw();
   });
 }
 

@@ -6,6 +6,7 @@ import { addressOf, get, post, put } from './api.js';
 import { PROFILES, profileText } from './profiles.js';
 import { holder, may } from './rights.js';
 import { ask, say } from './ui.js';
+import { offeredVersions, versionOf, versionView } from './versions.js';
 import { t } from './words.js';
 import './words-access.js';
 
@@ -16,6 +17,8 @@ const LOCALES = ['C.UTF-8', 'und', 'en-US', 'de-DE', 'es-ES', 'fr-FR', 'ru-RU'];
 export async function askToCreate() {
   /** @type {{items: {name: string}[]}} */
   const tenants = await get('/v2/tenants?limit=500').catch(() => ({ items: [] }));
+  const { postgres_version: usual = 0, postgres_versions: versions = [] } = await offeredVersions();
+  const others = versions.filter((version) => version !== usual);
   const one = tenants.items.length === 1 ? tenants.items[0].name : '';
   ask({
     title: t('create_database'),
@@ -30,6 +33,7 @@ export async function askToCreate() {
         <small>${t('name_rule')}</small></label
       >
       <label>${t('profile')}<select name="size">${PROFILES.map((profile) => html`<option value=${profile}>${profileText(profile)}</option>`)}</select></label>
+      ${versionView(versions.includes(usual) ? String(usual) : '', others)}
       <label
         >${t('locale')}<input name="locale" list="locales"  autocomplete="off" spellcheck="false" />
         <small>${t('new_locale_hint')}</small></label
@@ -43,7 +47,7 @@ export async function askToCreate() {
       }
       // An older node refuses the field, so it is sent only if the user has chosen a locale.
       const locale = String(form.get('locale')).trim() || undefined;
-      await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size'), locale });
+      await post(`/v2/tenants/${encodeURIComponent(tenant)}/dbs`, { name, size: form.get('size'), locale, postgres_version: versionOf(form) });
       say(t('created_database', { name }));
       location.hash = addressOf({ tenant, name });
     },

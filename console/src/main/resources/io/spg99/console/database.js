@@ -77,12 +77,24 @@ const PHASES = ['PREPARING', 'FREEZING', 'DRAINING', 'STOPPING_OLD', 'STARTING_N
 /** The settings that the server declares. @type {Setting[] | undefined} */
 let declared;
 
+/** The highest version of PostgreSQL that the platform had when the settings were read. */
+let newestVersion = 0;
+
 /** The Replication tab has these settings. */
 const ELSEWHERE = ['replicas', 'logical_replication'];
 
 /** Returns a field as the API takes it. An empty field means none. @param {HTMLInputElement} field */
 function settingOf({ type, checked, value }) {
   return type === 'checkbox' ? checked : value || null;
+}
+
+/** Shows the version of PostgreSQL, and offers a higher one. @param {Database} database */
+function versionView(database) {
+  const version = database.postgres_version ?? null;
+  const upgrade = () => attempt(async () => (await import('./upgrading.js')).askToUpgrade(database, newestVersion));
+  return version && version < newestVersion && may('can_scale') && may('can_delete')
+    ? html`${version} <button class="quiet small" ?disabled=${database.restoring} @click=${upgrade}>${t('upgrade_to', { version: newestVersion })}</button>`
+    : version;
 }
 
 export class DatabasePage {
@@ -182,7 +194,11 @@ export class DatabasePage {
     const mine = ++this.asked;
     try {
       // An older node lacks this route, so the next load tries again.
-      declared ??= (await get('/v2/database-settings').catch(() => undefined))?.items;
+      if (!declared) {
+        const offered = await get('/v2/database-settings').catch(() => undefined);
+        declared = offered?.items;
+        newestVersion = offered?.postgres_versions?.at(-1) ?? 0;
+      }
       const { value, tag } = await getTagged(this.path);
       if (mine !== this.asked && this.database) {
         return;
@@ -492,6 +508,7 @@ export class DatabasePage {
     /** @type {[string, unknown][]} */
     const facts = [
       ['created', moment(database.created_at)],
+      ['postgres_version', versionView(database)],
       ['postgres_build', database.postgres_build ?? null],
       ['safekeeper_group', database.safekeeper_group ?? null],
       ['generation', database.generation],

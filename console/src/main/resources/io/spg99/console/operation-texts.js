@@ -8,12 +8,25 @@ import './words-operations.js';
  * @param {import('./types.js').Operation} operation
  * @param {boolean} named whether to say which database it is about
  */
-export function recordView({ kind, state, tenant, database, target, progress, error, losses }, named) {
+export function recordView(operation, named) {
+  const { kind, state, tenant, database, target, progress, error, losses } = operation;
   const title = hasText(`op_${kind}`) ? t(`op_${kind}`) : kind;
   return html`${named && database ? html`<b>${tenant} / ${database}</b> ` : nothing}${target ? `${title}: ${target}` : title}
     <span class="state ${state}"><i aria-hidden="true"></i>${t(`op_${state}`)}</span>
     ${progress || error ? html`<small class="change ${state === 'failed' ? 'problem' : ''}" lang="en">${error ?? progress}</small>` : nothing}
-    ${lossesView(t(state === 'running' ? 'losses_expected' : 'losses_had'), losses)}`;
+    ${lossesView(t(state === 'running' ? 'losses_expected' : 'losses_had'), losses)} ${upgradedView(operation)}`;
+}
+
+/** Shows how to go back from an upgrade, and which indexes may need work. @param {import('./types.js').Operation} operation */
+export function upgradedView({ tenant, database, upgrade }) {
+  if (!upgrade) {
+    return nothing;
+  }
+  const indexes = upgrade.affected_indexes.join(', ');
+  return html`<div class="losses">
+    ${indexes ? html`<p>${t('upgrade_indexes', { indexes })}</p>` : nothing}
+    <p>${t('upgrade_back')} <code>spg99 db restore ${tenant}/${database} --at ${upgrade.restore_point}</code></p>
+  </div>`;
 }
 
 /** The server's message is English, so each loss is also named in the user's language. @param {string} title @param {import('./types.js').Loss[]} losses */

@@ -12,15 +12,17 @@ const AWAY = [0, 502, 503, 504];
  * caller must then watch the object itself.
  *
  * @param {{operation_id?: string | null}} answer
+ * @param {(progress: string) => void} [onProgress]
  * @returns {Promise<import('./types.js').Operation | undefined>}
  */
-export async function awaitEnd({ operation_id: id }) {
+export async function awaitEnd({ operation_id: id }, onProgress) {
   while (id) {
     try {
       const record = await get(`/v2/operations/${encodeURIComponent(id)}`);
       if (record.state !== 'running') {
         return record;
       }
+      onProgress?.(record.progress ?? '');
     } catch (error) {
       const status = error instanceof ApiError ? error.status : 0;
       if (status === 404) {

@@ -60,6 +60,7 @@
  * @property {string | null} purge_at until when a deleted database can be undeleted
  * @property {UnfinishedImport | null} [import]
  * @property {string | null} [postgres_build]
+ * @property {number} [postgres_version]
  * @property {number} [safekeeper_group]
  */
 
@@ -79,7 +80,7 @@
 
 /**
  * @typedef {object} Restore
- * @property {'restore' | 'reset' | 'recovery'} kind
+ * @property {'restore' | 'reset' | 'recovery' | 'upgrade'} kind
  * @property {string} at
  * @property {string} database whose history it used
  * @property {string | null} to_time
@@ -151,6 +152,7 @@
  * @property {string | null} progress
  * @property {string | null} error
  * @property {Loss[]} losses
+ * @property {{restore_point: string, affected_indexes: string[]}} [upgrade]
  * @property {string} started_at
  */
 

@@ -5,12 +5,14 @@ import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.lifecycle.model.Upgraded;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -47,7 +49,7 @@ public final class OperationRows {
      * only cut off, its next report corrects that. No runner could report while the catalog was down.
      */
     private static final String SHOWN = """
-            (SELECT o.id, kind, branch_key, tenant_id, tenant, database_id, database, target, losses, started_at,
+            (SELECT o.id, kind, branch_key, tenant_id, tenant, database_id, database, target, losses, started_at, details,
                     CASE WHEN silent THEN 'failed' ELSE state END AS state,
                     CASE WHEN NOT silent THEN progress END AS progress,
                     CASE WHEN silent THEN heard_at ELSE ended_at END AS ended_at,
@@ -60,25 +62,25 @@ public final class OperationRows {
     /** A late report neither restarts an operation nor begins one for a database that is gone. */
     private static final String PROJECT = """
             INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
-                progress, error, losses, started_at, ended_at, sequence, branch_key)
+                progress, error, losses, started_at, ended_at, sequence, branch_key, details)
             SELECT id, kind, state, coalesce((SELECT d.tenant_id FROM catalog.database d WHERE d.id = database_id),
                                              (SELECT t.id FROM catalog.tenant t WHERE t.name = tenant)),
                    tenant, database_id, database,
                    target, progress, error, losses, started_at, ended_at, ?,
-                   (SELECT parent_id || '/' || key_name FROM catalog.key_branch b WHERE b.database_id = reported.database_id)
+                   (SELECT parent_id || '/' || key_name FROM catalog.key_branch b WHERE b.database_id = reported.database_id), details
             FROM jsonb_populate_recordset(NULL::catalog.operation, ?::jsonb) reported
             WHERE state <> 'running' OR EXISTS (SELECT FROM catalog.database d WHERE d.id = database_id)
             ON CONFLICT (id) DO UPDATE SET state = excluded.state, progress = excluded.progress, error = excluded.error,
-                ended_at = excluded.ended_at, sequence = excluded.sequence,
+                ended_at = excluded.ended_at, sequence = excluded.sequence, details = coalesce(excluded.details, known.details),
                 losses = CASE WHEN excluded.losses = '[]' AND excluded.state IN ('running', 'succeeded') THEN known.losses ELSE excluded.losses END
             WHERE known.sequence <= excluded.sequence AND (known.state = 'running' OR excluded.state <> 'running')""";
 
     private static final String END_ORPHANS = """
-            UPDATE catalog.operation SET progress = NULL, ended_at = now(),
+            UPDATE catalog.operation SET progress = NULL, ended_at = now(), details = coalesce(upgrades -> id, details),
                 state = CASE WHEN id = ANY (succeeded) THEN 'succeeded' ELSE 'failed' END,
                 losses = CASE WHEN id = ANY (succeeded) THEN losses ELSE '[]' END,
                 error = CASE WHEN id <> ALL (succeeded) THEN coalesce(errors ->> id, 'the node that ran the operation was lost') END
-            FROM (SELECT ?::text[] AS succeeded, ?::jsonb AS errors) journal
+            FROM (SELECT ?::text[] AS succeeded, ?::jsonb AS errors, ?::jsonb AS upgrades) journal
             WHERE database_id = ? AND state = 'running' AND sequence <= ? AND id <> ALL (?::text[])""";
 
     private static final String FORGET = """
@@ -107,7 +109,13 @@ public final class OperationRows {
     static void project(Connection connection, String databaseId, long sequence, OperationReport report)
             throws SQLException {
         if (!report.changed().isEmpty()) {
-            update(connection, PROJECT, sequence, Json.write(report.changed()));
+            update(
+                    connection,
+                    PROJECT,
+                    sequence,
+                    Json.write(report.changed().stream()
+                            .map(OperationRows::columns)
+                            .toList()));
         }
         if (report.changed().stream().anyMatch(operation -> operation.state() != State.RUNNING)) {
             forgetOld(connection);
@@ -119,10 +127,15 @@ public final class OperationRows {
                     END_ORPHANS,
                     ended.succeeded(),
                     Json.write(ended.errors()),
+                    Json.write(ended.upgrades()),
                     databaseId,
                     sequence,
                     report.changed().stream().map(LongOperation::id).toList());
         }
+    }
+
+    private static ObjectNode columns(LongOperation operation) {
+        return Json.MAPPER.<ObjectNode>valueToTree(operation).putPOJO("details", operation.upgrade());
     }
 
     static void forgetOld(Connection connection) throws SQLException {
@@ -208,10 +221,11 @@ public final class OperationRows {
     }
 
     private static Row row(ResultSet row) throws SQLException {
+        Kind kind = Kind.valueOf(row.getString("kind").toUpperCase(Locale.ROOT));
         return new Row(
                 new LongOperation(
                         row.getString("id"),
-                        Kind.valueOf(row.getString("kind").toUpperCase(Locale.ROOT)),
+                        kind,
                         State.valueOf(row.getString("state").toUpperCase(Locale.ROOT)),
                         text(row, "tenant"),
                         text(row, "database"),
@@ -221,7 +235,10 @@ public final class OperationRows {
                         text(row, "error"),
                         List.of(Json.read(row.getString("losses"), Loss[].class)),
                         row.getTimestamp("started_at").toInstant(),
-                        Optional.ofNullable(row.getTimestamp("ended_at")).map(Timestamp::toInstant)),
+                        Optional.ofNullable(row.getTimestamp("ended_at")).map(Timestamp::toInstant),
+                        text(row, "details")
+                                .filter(details -> kind == Kind.UPGRADE)
+                                .map(details -> Json.read(details, Upgraded.class))),
                 text(row, "tenant_id"),
                 text(row, "branch_key"));
     }

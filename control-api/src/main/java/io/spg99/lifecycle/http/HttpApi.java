@@ -113,6 +113,7 @@ public final class HttpApi {
                         new ClientRoutes(services.catalog(), gateways).routes(),
                         new CredentialRoutes(services, settings).routes(),
                         new HistoryRoutes(services, operations).routes(),
+                        new UpgradeRoutes(operations, new DatabaseAnswers(services)).routes(),
                         new RestorePointRoutes(services).routes(),
                         new ImportRoutes(services.catalog()).routes(),
                         new TableRestoreRoutes(services, sql).routes(),

@@ -21,7 +21,7 @@ record OperationLog(EventRows events, OperationIds names) {
     /** The attribute of a response that says what a branch or a restore was made from. */
     static final AttributeKey<Operation.From> FROM = AttributeKey.create("source", Operation.From.class);
 
-    /** The attribute of a response to a request that is repeated every few seconds, and is not recorded. */
+    /** The attribute of a response to a request that is not recorded, because it is frequent or changes nothing. */
     static final AttributeKey<Boolean> ROUTINE = AttributeKey.create("routine", Boolean.class);
 
     /** The attribute of a response to a request that has begun a long operation. */

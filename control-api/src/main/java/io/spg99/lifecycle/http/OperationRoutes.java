@@ -19,6 +19,9 @@ final class OperationRoutes {
     /** The field in which an answer names the operation that its request has begun. */
     static final String FIELD = "operation_id";
 
+    private static final String REINDEX =
+            "Run REINDEX on these indexes if their text has letters that are newer than Unicode 14.";
+
     private final Catalog catalog;
     private final DrainRecords drains;
 
@@ -58,6 +61,10 @@ final class OperationRoutes {
     /** The error of a table restore can quote rows, so it needs the rights of a table restore. */
     private static ObjectNode json(ApiKey key, LongOperation operation) {
         ObjectNode json = Json.MAPPER.valueToTree(operation);
+        operation
+                .upgrade()
+                .filter(result -> !result.affectedIndexes().isEmpty())
+                .ifPresent(result -> json.withObjectProperty("upgrade").put("advice", REINDEX));
         boolean hidden = operation.kind() == Kind.TABLE_RESTORE
                 && operation.error().isPresent()
                 && !key.may(Permission.CAN_CREATE_DB);

@@ -5,7 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.postgres.PostgresMajor;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -31,7 +34,7 @@ record BuildRules(OperationServices services) {
         PostgresMajor version = choice.version().orElseGet(() -> defaultFor(caller));
         return version == PostgresMajor.BUNDLED && choice.build().isEmpty()
                 ? completedStage(Optional.empty())
-                : require(version, choice.build());
+                : require(version, version, choice.build());
     }
 
     CompletionStage<Optional<String>> forBranch(Source source, PostgresChoice choice) {
@@ -44,11 +47,12 @@ record BuildRules(OperationServices services) {
                             .formatted(source.databaseName(), has));
         }
         boolean keepsBuild = choice.build().isEmpty() || choice.build().equals(ImageKeys.buildOf(image));
-        return version == has && keepsBuild ? completedStage(Optional.empty()) : require(version, choice.build());
+        return version == has && keepsBuild ? completedStage(Optional.empty()) : require(has, version, choice.build());
     }
 
     /** The format is recorded last, so that a refusal does not bar the way back to the previous release. */
-    private CompletionStage<Optional<String>> require(PostgresMajor version, Optional<String> name) {
+    private CompletionStage<Optional<String>> require(
+            PostgresMajor from, PostgresMajor version, Optional<String> name) {
         Feature feature = Feature.of(version).orElse(Feature.CHOSEN_BUILD);
         services.whyNot(feature).ifPresent(reason -> {
             throw Refused.conflict(reason);
@@ -56,8 +60,15 @@ record BuildRules(OperationServices services) {
         return services.versions()
                 .installed()
                 .get()
-                .thenApply(installed ->
-                        installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name)))
+                .thenApply(installed -> {
+                    String build = installed.choose(version, name).orElseThrow(() -> installed.refusal(version, name));
+                    List<String> missing =
+                            from == version ? List.of() : installed.missingPrograms(from, Optional.of(build));
+                    Checks.require(
+                            Action.UPGRADE,
+                            missing.stream().map(Fact.CannotUpgrade::new).toList());
+                    return build;
+                })
                 .thenCompose(build -> services.require(feature).thenApply(recorded -> Optional.of(build)));
     }
 }

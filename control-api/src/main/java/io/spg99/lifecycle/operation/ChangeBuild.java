@@ -18,6 +18,8 @@ import java.util.concurrent.TimeUnit;
 /** Moves a database to another PostgreSQL build. */
 record ChangeBuild(OperationServices services) {
 
+    static final String EXTENSIONS = "SELECT extname FROM pg_extension WHERE extname <> 'spg99' ORDER BY 1 LIMIT 200";
+
     private static final String NAME = Change.BUILD;
 
     /** The seal checks the same again, so a writer that does not answer only loses the early refusal. */
@@ -78,8 +80,7 @@ record ChangeBuild(OperationServices services) {
                         view.name(),
                         client,
                         session -> new InUse(
-                                session.texts(
-                                        "SELECT extname FROM pg_extension WHERE extname <> 'spg99' ORDER BY 1 LIMIT 200"),
+                                session.texts(EXTENSIONS),
                                 session.texts("SELECT gid FROM pg_prepared_xacts ORDER BY prepared LIMIT 3")))
                 .orTimeout(LOOK_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(failure -> InUse.UNKNOWN);

@@ -31,6 +31,8 @@ public final class DatabaseOperations {
     /** It has either a moment of the database's own history, or a database to be reset from. */
     public record Restore(Target target, Optional<Moment> at, Optional<From> from) {}
 
+    public record Upgrade(Target target, PostgresChoice to) {}
+
     private final OperationServices services;
     private final ChangeDatabase changes;
     private final CreateDatabase creations;
@@ -76,6 +78,15 @@ public final class DatabaseOperations {
 
     public CompletionStage<Applied> restore(Caller caller, Restore request) {
         return run(caller, () -> new RestoreDatabase(services).restore(caller, request));
+    }
+
+    /** Begins no operation if the database has that version already. */
+    public CompletionStage<Applied> upgrade(Caller caller, Upgrade request) {
+        return run(caller, new UpgradeDatabase(services, caller, request)::upgrade);
+    }
+
+    public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request) {
+        return run(caller, new UpgradeDatabase(services, caller, request)::check);
     }
 
     /** @deprecated these steps check no rights and record nothing; use the operations */

@@ -2,12 +2,17 @@ package io.spg99.lifecycle.operation;
 
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PostgresMajor;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The builds of the nodes that have answered. A database can be placed on any of them, so all must have its build. */
 public record InstalledBuilds(List<NodeBuilds> nodes) {
+
+    /** An upgrade runs these programs of the new version, which a package of only the server may lack. */
+    private static final List<String> UPGRADE_PROGRAMS = List.of(
+            "pg_upgrade", "pg_controldata", "pg_dump", "pg_dumpall", "pg_resetwal", "pg_restore", "psql", "vacuumdb");
 
     /** Returns the versions that a new database can have. */
     public List<PostgresMajor> versions() {
@@ -41,6 +46,37 @@ public record InstalledBuilds(List<NodeBuilds> nodes) {
                 : what + " is not installed on " + String.join(", ", lacking);
         return Refused.conflict("%s: the operator must run '%s' on each node with the role compute or pageserver"
                 .formatted(cause, MissingBuildException.command(version.toString())));
+    }
+
+    /** Returns a sentence for each thing that a Pageserver lacks to upgrade from this version to this build. */
+    List<String> missingPrograms(PostgresMajor from, Optional<String> build) {
+        List<String> reasons = new ArrayList<>();
+        for (NodeBuilds node : pageservers()) {
+            if (node.of(from).noneMatch(old -> old.programs().contains("pg_controldata"))) {
+                reasons.add(
+                        "an upgrade needs pg_controldata of PostgreSQL %s on %s, and the bundled build has none: the operator must run '%s' there"
+                                .formatted(from, node.node(), MissingBuildException.command(from.toString())));
+            }
+            build.flatMap(node::named)
+                    .map(target -> UPGRADE_PROGRAMS.stream()
+                            .filter(name -> !target.programs().contains(name))
+                            .toList())
+                    .filter(missing -> !missing.isEmpty())
+                    .ifPresent(missing -> reasons.add(
+                            "the build %s on %s lacks programs that an upgrade needs (%s): the operator must install them"
+                                    .formatted(build.orElseThrow(), node.node(), String.join(", ", missing))));
+        }
+        return reasons;
+    }
+
+    boolean lacksExtension(String build, String extension) {
+        return nodes.stream()
+                .flatMap(node -> node.named(build).stream())
+                .anyMatch(found -> !found.extensions().contains(extension));
+    }
+
+    List<NodeBuilds> pageservers() {
+        return nodes.stream().filter(NodeBuilds::pageserver).toList();
     }
 
     private static Stream<String> candidates(NodeBuilds node, PostgresMajor version, Optional<String> name) {

@@ -27,7 +27,8 @@ public enum Use {
     DELETE("drop", Set.of(CAN_DELETE), BRANCH_KEYS, SESSIONS, MANAGED, UNPROTECTED),
     DELETE_TENANT("drop", Set.of(CAN_DELETE)),
     UNDELETE("undelete", Set.of(CAN_CREATE_DB)),
-    RESTORE("restore", Set.of(CAN_DELETE), BRANCH_KEYS);
+    RESTORE("restore", Set.of(CAN_DELETE), BRANCH_KEYS),
+    UPGRADE("upgrade", Set.of(CAN_SCALE, CAN_DELETE));
 
     enum Trait {
         /** A branch key may do this to its own branches. */

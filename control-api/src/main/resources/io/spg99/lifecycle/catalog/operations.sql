@@ -22,7 +22,7 @@ BEGIN
         losses       jsonb       NOT NULL DEFAULT '[]',
         -- The parent's ID and the name of the branch key that has created the database, which may be deleted since.
         branch_key   text,
-        -- The status of a table restore, as its own route shows it.
+        -- The status of a table restore, as its own route shows it, or the result of an upgrade.
         details      jsonb,
         started_at   timestamptz NOT NULL DEFAULT now(),
         ended_at     timestamptz,

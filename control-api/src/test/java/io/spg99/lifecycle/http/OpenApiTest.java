@@ -151,6 +151,7 @@ class OpenApiTest {
                         "ReportImport",
                         "RequireScript",
                         "RestoreDatabase",
+                        "UpgradeDatabase",
                         "RestoreTable",
                         "RotateCa",
                         "RotateMasterKey"),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
@@ -35,17 +36,31 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Which version a new database gets, on a platform whose default is 18. */
+/** How a database gets and changes its version, on a platform whose default is 18. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PostgresVersionsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs/";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
+    private static final ApiServices SERVICES = withoutGateway(TestServices.with(ROOT, TreeMap::new));
     private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT, withDefault("18"));
     private static final DatabaseOperations OPERATIONS = API.operations(SERVICES);
+
+    /** The usual address could be that of a real Gateway on this machine. */
+    private static ApiServices withoutGateway(ApiServices usual) {
+        return new ApiServices(
+                usual.catalog(),
+                usual.databases(),
+                usual.secrets(),
+                usual.health(),
+                usual.meters(),
+                () -> "127.0.0.1:0",
+                usual.gatewayCa(),
+                usual.admission(),
+                usual.nodes());
+    }
 
     private static ApiSettings withDefault(String version) {
         return ApiSettings.from(
@@ -201,6 +216,49 @@ class PostgresVersionsTest {
                 17,
                 versionOfNew(
                         session, "clone", new NewDatabase.Template(Optional.of("old"), Optional.empty(), false, true)));
+    }
+
+    /** No Gateway runs here, so no session can look into the database. */
+    @Test
+    void aCheckListsAllObstaclesAndWhatItCouldNotCheck_andTheUpgradeIsRefusedForTheSame() {
+        NODES.withoutFormat7 = List.of("db3:7355");
+        NODES.builds = List.of(node("db1", "18-icu"));
+
+        JsonNode obstacles = send(200, "POST", "old/upgrade", "{'postgres_version':18,'check':true}")
+                .json()
+                .path("obstacles");
+
+        for (String words : List.of(
+                "db3:7355",
+                "pg_controldata of PostgreSQL 17 on db1",
+                "the contents of the database could not be checked")) {
+            assertTrue(obstacles.toString().contains(words), obstacles::toString);
+        }
+        assertEquals(
+                obstacles.size(),
+                send(409, "POST", "old/upgrade", "{'postgres_version':18}")
+                        .json()
+                        .findPath("obstacles")
+                        .size());
+        assertEquals(Map.of(), DATABASES.restored);
+    }
+
+    @Test
+    void anUpgradeToTheSameVersionChangesNothing_andNeedsTheRightsOfAMove() {
+        assertTrue(send(200, "POST", "old/upgrade", "{'postgres_version':17}")
+                .text("message")
+                .endsWith("already"));
+        assertRefused(400, "POST", "old/upgrade", "{}", "is missing");
+        for (String permission : List.of("can_scale", "can_delete")) {
+            TestApi.Answer key = API.post(
+                    "/v2/keys",
+                    "{\"name\":\"%1$s\",\"scope\":\"account\",\"permissions\":[\"%1$s\"]}".formatted(permission));
+            assertEquals(
+                    403,
+                    API.with(key.text("secret"))
+                            .post(DBS + "old/upgrade", "{\"postgres_version\":17}")
+                            .status());
+        }
     }
 
     private static int versionOfNew(Caller caller, String name, NewDatabase.Contents contents) {

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
@@ -16,6 +17,7 @@ import java.util.Optional;
  * @param progress what a running operation is doing, or waiting for
  * @param error why it has failed or was cancelled
  * @param losses what it has taken from the database or, while it runs, is about to take
+ * @param upgrade present once an upgrade has replaced the timeline
  */
 @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
 public record LongOperation(
@@ -30,7 +32,8 @@ public record LongOperation(
         Optional<String> error,
         List<Loss> losses,
         Instant startedAt,
-        Optional<Instant> endedAt) {
+        Optional<Instant> endedAt,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Upgraded> upgrade) {
 
     /** The words are stored and are part of the API: do not rename them. */
     public enum Kind {
@@ -52,7 +55,8 @@ public record LongOperation(
         REPAIR,
         GROUP_DRAIN,
         GROUP_RECOVERY,
-        NODE_DRAIN;
+        NODE_DRAIN,
+        UPGRADE;
 
         @JsonValue
         public String word() {
@@ -76,6 +80,36 @@ public record LongOperation(
         losses = List.copyOf(losses);
     }
 
+    /** Without the result of an upgrade. */
+    public LongOperation(
+            String id,
+            Kind kind,
+            State state,
+            Optional<String> tenant,
+            Optional<String> database,
+            Optional<String> databaseId,
+            Optional<String> target,
+            Optional<String> progress,
+            Optional<String> error,
+            List<Loss> losses,
+            Instant startedAt,
+            Optional<Instant> endedAt) {
+        this(
+                id,
+                kind,
+                state,
+                tenant,
+                database,
+                databaseId,
+                target,
+                progress,
+                error,
+                losses,
+                startedAt,
+                endedAt,
+                Optional.empty());
+    }
+
     /** Returns a running operation of a database. */
     public static LongOperation of(String id, Kind kind, DatabaseSpec database, Optional<String> target, Instant at) {
         return new LongOperation(
@@ -95,12 +129,41 @@ public record LongOperation(
 
     public LongOperation withProgress(Optional<String> now) {
         return new LongOperation(
-                id, kind, state, tenant, database, databaseId, target, now, error, losses, startedAt, endedAt);
+                id, kind, state, tenant, database, databaseId, target, now, error, losses, startedAt, endedAt, upgrade);
     }
 
     public LongOperation withLosses(List<Loss> known) {
         return new LongOperation(
-                id, kind, state, tenant, database, databaseId, target, progress, error, known, startedAt, endedAt);
+                id,
+                kind,
+                state,
+                tenant,
+                database,
+                databaseId,
+                target,
+                progress,
+                error,
+                known,
+                startedAt,
+                endedAt,
+                upgrade);
+    }
+
+    public LongOperation withUpgrade(Optional<Upgraded> result) {
+        return new LongOperation(
+                id,
+                kind,
+                state,
+                tenant,
+                database,
+                databaseId,
+                target,
+                progress,
+                error,
+                losses,
+                startedAt,
+                endedAt,
+                result);
     }
 
     /** An operation that has not succeeded has lost nothing. */
@@ -117,6 +180,7 @@ public record LongOperation(
                 why,
                 how == State.SUCCEEDED ? losses : List.of(),
                 startedAt,
-                Optional.of(at));
+                Optional.of(at),
+                upgrade);
     }
 }

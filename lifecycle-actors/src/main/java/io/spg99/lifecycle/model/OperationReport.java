@@ -19,12 +19,18 @@ public record OperationReport(List<LongOperation> changed, Optional<Ended> after
      * What the journal says about the operations that no longer run. All others of them have failed.
      *
      * @param errors by the operation's ID, as far as they are known
+     * @param upgrades the same for the results of upgrades
      */
-    public record Ended(Set<String> succeeded, Map<String, String> errors) {
+    public record Ended(Set<String> succeeded, Map<String, String> errors, Map<String, Upgraded> upgrades) {
 
         public Ended {
             succeeded = Set.copyOf(succeeded);
             errors = Map.copyOf(errors);
+            upgrades = Map.copyOf(upgrades);
+        }
+
+        public Ended(Set<String> succeeded, Map<String, String> errors) {
+            this(succeeded, errors, Map.of());
         }
     }
 

@@ -24,6 +24,9 @@ public record RestorePoint(
         Optional<Instant> expiresAt,
         Optional<Kept> kept) {
 
+    /** The most points of a database. Each is in the actor's state, and in the request for a verification. */
+    public static final int MOST = 100;
+
     /** These words are in the reason for which a point is removed when its seal has failed. */
     public static final String CANNOT_BE_CREATED = "cannot be created: ";
 

@@ -1,6 +1,8 @@
 package io.spg99.lifecycle.preflight;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.storage.postgres.PostgresMajor;
 
 /** A step that reads a database's history or replaces its timeline. */
 public enum Action {
@@ -21,16 +23,29 @@ public enum Action {
     /** A rename keeps the timeline, but it ends the writer. */
     RENAME,
     /** The next writer has no replication slots. */
-    LOGICAL_REPLICATION_OFF;
+    LOGICAL_REPLICATION_OFF,
+    /** The database moves to a build of a higher major version. */
+    UPGRADE;
 
     boolean replacesTimeline() {
-        return this == RESTORE || this == RESET || this == BUILD_CHANGE || this == MOVE || this == RECOVERY;
+        return this == RESTORE
+                || this == RESET
+                || this == BUILD_CHANGE
+                || this == MOVE
+                || this == RECOVERY
+                || this == UPGRADE;
     }
 
     /** Returns the action that gives the database with this ID a timeline from this copy. */
     public static Action of(Copy from, String databaseId) {
         if (from.build().isPresent()) {
-            return BUILD_CHANGE;
+            int has = ImageKeys.majorOf(from.source().base().image()).number();
+            return from.build()
+                            .flatMap(PostgresMajor::ofBuild)
+                            .filter(to -> to.number() > has)
+                            .isPresent()
+                    ? UPGRADE
+                    : BUILD_CHANGE;
         }
         if (from.groupMove().isPresent()) {
             return from.groupMove().get().lost() ? RECOVERY : MOVE;

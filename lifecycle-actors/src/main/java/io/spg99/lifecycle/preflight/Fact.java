@@ -26,7 +26,11 @@ public sealed interface Fact {
         KEY_CANNOT_DELETE,
         /** The source is not the database whose branches the branch key manages. */
         FOREIGN_SOURCE,
-        NO_PAGESERVER
+        NO_PAGESERVER,
+        /** The database has another major version than the request assumes. */
+        OTHER_VERSION,
+        /** The database has as many restore points as it may have. */
+        FULL_POINTS
     }
 
     /** The caller is a branch key of this parent. */
@@ -64,6 +68,11 @@ public sealed interface Fact {
 
     /** The database stays in this further group, which a platform that was recovered from its bucket does not have yet. */
     record NeedsGroup(SafekeeperGroup group) implements Fact {}
+
+    /** @param reason a sentence about an object or a node, with the remedy */
+    record CannotUpgrade(String reason) implements Fact {}
+
+    record UnloggedTable(String name) implements Fact {}
 
     record BucketAway(String reason) implements Fact {}
 

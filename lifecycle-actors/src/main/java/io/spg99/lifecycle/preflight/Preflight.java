@@ -9,11 +9,14 @@ import static io.spg99.lifecycle.preflight.Action.RECOVERY;
 import static io.spg99.lifecycle.preflight.Action.RESET;
 import static io.spg99.lifecycle.preflight.Action.RESTORE;
 import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
+import static io.spg99.lifecycle.preflight.Action.UPGRADE;
 
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Protection;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Obstacle.Kind;
 import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -45,6 +48,15 @@ public final class Preflight {
         return new Verdict(
                 facts.stream().flatMap(fact -> check.obstacle(fact).stream()).min(Comparator.comparing(Obstacle::kind)),
                 check.losses());
+    }
+
+    /** Returns all obstacles, for a caller whose rights have been checked. */
+    public static List<Obstacle> obstacles(Action action, List<? extends Fact> facts) {
+        Preflight check = new Preflight(action, List.copyOf(facts));
+        return facts.stream()
+                .flatMap(fact -> check.obstacle(fact).stream())
+                .distinct()
+                .toList();
     }
 
     private Optional<Obstacle> obstacle(Fact fact) {
@@ -80,23 +92,26 @@ public final class Preflight {
             case Fact.MissingBuild missing ->
                 conflict(
                         true,
-                        "no %s has the build %s, only %s; 'spg99 postgres add' adds one"
+                        "no %s has the build %s, only %s; '%s' adds one"
                                 .formatted(
                                         missing.holder(),
                                         missing.build(),
-                                        String.join(", ", new TreeSet<>(missing.others()))));
+                                        String.join(", ", new TreeSet<>(missing.others())),
+                                        MissingBuildException.command(missing.build())));
             case Fact.MissingExtension missing ->
                 conflict(
-                        is(BUILD_CHANGE),
+                        is(BUILD_CHANGE, UPGRADE),
                         "the build %s lacks extensions that the database uses (%s): drop them first"
                                 .formatted(
                                         missing.build(),
                                         listed(Fact.MissingExtension.class, Fact.MissingExtension::name)));
             case Fact.PreparedTransaction prepared ->
                 conflict(
-                        is(BUILD_CHANGE),
-                        "prepared transactions would block the rebuilding of indexes (%s): end them first"
-                                .formatted(listed(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name)));
+                        is(BUILD_CHANGE, UPGRADE),
+                        "prepared transactions would block %s (%s): end them first"
+                                .formatted(
+                                        is(UPGRADE) ? "the upgrade" : "the rebuilding of indexes",
+                                        listed(Fact.PreparedTransaction.class, Fact.PreparedTransaction::name)));
             case Fact.GroupDown down -> conflict(is(MOVE), groupDown(down.group()));
             case Fact.OtherGroup other ->
                 conflict(
@@ -114,9 +129,13 @@ public final class Preflight {
                 conflict(is(MOVE), SealRequest.slotsCannotMove(names(Fact.Slot.class, Fact.Slot::name)));
             case Fact.Subscription subscription ->
                 conflict(
-                        is(BUILD_CHANGE),
-                        "a move would end the database's subscriptions (%s): drop them first"
-                                .formatted(listed(Fact.Subscription.class, Fact.Subscription::name)));
+                        is(BUILD_CHANGE, UPGRADE),
+                        "%s would end the database's subscriptions (%s): drop them first"
+                                .formatted(
+                                        is(UPGRADE) ? "an upgrade" : "a move",
+                                        listed(Fact.Subscription.class, Fact.Subscription::name)));
+            case Fact.CannotUpgrade cannot -> conflict(is(UPGRADE), cannot.reason());
+            case Fact.UnloggedTable table -> Optional.empty();
             case Fact.MissingLogin login -> Optional.empty();
         };
     }
@@ -126,7 +145,10 @@ public final class Preflight {
             case DELETING -> conflict(true, "the database is being deleted");
             case CREATING -> conflict(true, "the database is still being created");
             case BEING_REPLACED ->
-                conflict(action.replacesTimeline(), "the database is being restored already: wait until that is over");
+                conflict(
+                        action.replacesTimeline(),
+                        "the database is being " + (is(UPGRADE) ? "upgraded or " : "")
+                                + "restored already: wait until that is over");
             // These actions put the rows where the holder of the branch key can read them.
             case BEFORE_MASK ->
                 conflict(
@@ -151,11 +173,20 @@ public final class Preflight {
                         "a reset gives access to the data of its source: use an API key with can_create_db");
             case KEY_CANNOT_DELETE ->
                 when(
-                        is(BUILD_CHANGE),
+                        is(BUILD_CHANGE, UPGRADE),
                         Kind.NEEDS_DELETE,
                         "a move to another build empties unlogged tables: use an API key with can_delete");
             case NO_PAGESERVER ->
                 when(is(MOVE, RECOVERY), Kind.UNAVAILABLE, "a move needs a Pageserver, and none is reachable");
+            case OTHER_VERSION ->
+                conflict(
+                        is(BUILD_CHANGE, UPGRADE),
+                        "the database has another version of PostgreSQL by now: check it, and try again");
+            case FULL_POINTS ->
+                conflict(
+                        is(UPGRADE),
+                        "an upgrade keeps a restore point, but the database has " + RestorePoint.MOST
+                                + ", which is the limit: delete one");
             case EARLIER_MOMENT, KEEPS_PASSWORDS, FOREIGN_SOURCE -> Optional.empty();
         };
     }
@@ -187,7 +218,7 @@ public final class Preflight {
 
     private List<Loss> losses() {
         List<Loss> losses = new ArrayList<>();
-        if (is(RESTORE, RESET, BUILD_CHANGE, RECOVERY, LOGICAL_REPLICATION_OFF)) {
+        if (is(RESTORE, RESET, BUILD_CHANGE, RECOVERY, LOGICAL_REPLICATION_OFF, UPGRADE)) {
             add(
                     losses,
                     "slot",
@@ -207,6 +238,13 @@ public final class Preflight {
                     "login",
                     names(Fact.MissingLogin.class, Fact.MissingLogin::role),
                     "The role %s can no longer log in, because it is missing or has no valid password.");
+        }
+        if (is(UPGRADE)) {
+            add(
+                    losses,
+                    "unlogged_table",
+                    names(Fact.UnloggedTable.class, Fact.UnloggedTable::name),
+                    "The unlogged table %s loses its rows, as it does whenever the database sleeps.");
         }
         return losses;
     }

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Limits;
@@ -116,6 +117,20 @@ class GoldenEventsTest {
     void theStartOfAMoveToAnotherBuildIsRead() throws Exception {
         Copy move = SealPlans.move((Existing) LifecycleTest.in(Lifecycle.READY), "17-icu78-lz4");
         check(new RestoreStarted(Samples.RESTORED.timeline().timeline().value(), move, Samples.AT), ".move");
+    }
+
+    @Test
+    void aChosenBuildAndAnUpgradeAreRead() throws Exception {
+        DatabaseSpec spec = Samples.spec("db1").withBuild(Optional.of("18-icu78-lz4"));
+        Sealed sealed = new Sealed("image", Samples.RESTORED.timeline(), new Lsn(8), Optional.empty(), List.of(), 1)
+                .withAffectedIndexes(List.of("public.words"));
+        Replacement upgraded = SealPlans.upgraded(spec, sealed, "before_upgrade_to_18");
+
+        check(new DatabaseEvent.DatabaseCreated(spec, Samples.AT), ".build");
+        check(
+                new TimelineReplaced(
+                        StoredBase.of(Samples.RESTORED), 0, 4, new Lsn(8), 1, upgraded, Measures.NONE, Samples.AT),
+                ".upgrade");
     }
 
     @Test

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -671,6 +672,11 @@ final class World {
             }
             TimelineBase base = Samples.BASE;
             return CompletableFuture.completedStage(new Base("image-" + made.incrementAndGet(), base));
+        }
+
+        @Override
+        public CompletionStage<Set<String>> builds() {
+            return CompletableFuture.completedStage(Set.of("bundled", "18-icu"));
         }
 
         @Override

@@ -8,6 +8,7 @@ import static io.spg99.lifecycle.preflight.Action.RECOVERY;
 import static io.spg99.lifecycle.preflight.Action.RESET;
 import static io.spg99.lifecycle.preflight.Action.RESTORE;
 import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
+import static io.spg99.lifecycle.preflight.Action.UPGRADE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -62,7 +63,7 @@ class PreflightTest {
     @Test
     void rightsComeBeforeAllOtherObstacles() {
         assertEquals(Set.of(RESET), forbidden(Plain.KEY_CANNOT_CREATE));
-        assertEquals(Set.of(BUILD_CHANGE), forbidden(Plain.KEY_CANNOT_DELETE));
+        assertEquals(Set.of(BUILD_CHANGE, UPGRADE), forbidden(Plain.KEY_CANNOT_DELETE));
         assertEquals(Set.of(DIFF), forbidden(new Fact.BranchKey("main"), Plain.EARLIER_MOMENT));
         assertEquals(
                 Optional.of(Obstacle.Kind.SCOPE),
@@ -79,19 +80,20 @@ class PreflightTest {
         assertEquals(ALL_BUT_RECOVERY, forbidden(new Fact.UnfinishedImport("shop")));
         assertEquals(
                 EnumSet.allOf(Action.class), forbidden(new Fact.MissingBuild("17-x", "Pageserver", Set.of("bundled"))));
-        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.MissingExtension("vector", "bundled")));
-        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.PreparedTransaction("open")));
+        assertEquals(Set.of(BUILD_CHANGE, UPGRADE), forbidden(new Fact.MissingExtension("vector", "bundled")));
+        assertEquals(Set.of(BUILD_CHANGE, UPGRADE), forbidden(new Fact.PreparedTransaction("open")));
         assertEquals(Set.of(TABLE_RESTORE, DIFF), forbidden(new Fact.FullPlan("the plan allows 2")));
-        assertEquals(Set.of(RESTORE, RESET, BUILD_CHANGE, MOVE, RECOVERY), forbidden(new Fact.FullHistory(1000)));
+        assertEquals(
+                Set.of(RESTORE, RESET, BUILD_CHANGE, UPGRADE, MOVE, RECOVERY), forbidden(new Fact.FullHistory(1000)));
     }
 
     @Test
     void eachActionThatReplacesATimelineKeepsOrRefusesOrNamesWhatItLoses() {
         assertEquals(Set.of(MOVE), forbidden(new Fact.Slot("feed")));
         assertEquals(
-                Set.of(RESTORE, RESET, BUILD_CHANGE, RECOVERY, Action.LOGICAL_REPLICATION_OFF),
+                Set.of(RESTORE, RESET, BUILD_CHANGE, UPGRADE, RECOVERY, Action.LOGICAL_REPLICATION_OFF),
                 losing(new Fact.Slot("feed")));
-        assertEquals(Set.of(BUILD_CHANGE), forbidden(new Fact.Subscription("orders")));
+        assertEquals(Set.of(BUILD_CHANGE, UPGRADE), forbidden(new Fact.Subscription("orders")));
         assertEquals(Set.of(RESTORE, RESET, RECOVERY), losing(new Fact.Subscription("orders")));
         assertEquals(Set.of(RESTORE, RESET), losing(new Fact.MissingLogin("reader")));
     }
@@ -107,5 +109,15 @@ class PreflightTest {
 
         assertEquals(20, losses.size());
         assertTrue(losses.getLast().message().endsWith("The same holds for 4980 more."), losses::toString);
+    }
+
+    @Test
+    void anUpgradeHasObstaclesAndLossesOfItsOwn_andEachIsListedOnce() {
+        assertEquals(Set.of(UPGRADE), forbidden(Plain.FULL_POINTS));
+        assertEquals(Set.of(UPGRADE), forbidden(new Fact.CannotUpgrade("a column has the type regproc")));
+        assertEquals(Set.of(UPGRADE), losing(new Fact.UnloggedTable("cache")));
+        List<Fact> facts = List.of(
+                new Fact.PreparedTransaction("a"), new Fact.PreparedTransaction("b"), new Fact.Subscription("orders"));
+        assertEquals(2, Preflight.obstacles(UPGRADE, facts).size());
     }
 }

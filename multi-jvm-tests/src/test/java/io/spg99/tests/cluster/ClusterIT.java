@@ -303,6 +303,18 @@ class ClusterIT {
         assertEquals(transfers(written), transfers(written + "_upgraded"));
     }
 
+    private void assertPostgres18IsRefused() {
+        ApiClient.Answer refused = cluster.api(MachineCluster.CONTROLS)
+                .post("/v2/tenants/bank/dbs", "{\"name\": \"on_18\", \"postgres_version\": 18}");
+        assertEquals(409, refused.status(), refused::toString);
+        assertTrue(
+                refused.body()
+                        .path("message")
+                        .asText()
+                        .startsWith("PostgreSQL 18 cannot be used until the upgrade is complete"),
+                refused::toString);
+    }
+
     private ApiClient.Answer branch(String parent, String name) {
         return cluster.api(MachineCluster.CONTROLS)
                 .post(
@@ -340,6 +352,11 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
+                if (classPath.isPresent()
+                        && machine == ROLLING.getFirst()
+                        && InstalledTools.otherBuild().isEmpty()) {
+                    assertPostgres18IsRefused();
+                }
                 if (lacksBranches && machine == ROLLING.getFirst()) {
                     ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
                     assertEquals(409, refused.status(), refused::toString);

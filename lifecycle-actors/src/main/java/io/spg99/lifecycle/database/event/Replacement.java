@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.event;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.lifecycle.model.BroughtBack;
+import io.spg99.lifecycle.model.Upgraded;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -24,7 +25,8 @@ public record Replacement(
         Optional<Instant> toTime,
         Lsn toLsn,
         List<String> preparedTransactions,
-        Optional<BroughtBack> broughtBack) {
+        Optional<BroughtBack> broughtBack,
+        Optional<Upgraded> upgrade) {
 
     /** The names are wire format: do not rename. */
     public enum Kind {
@@ -35,7 +37,9 @@ public record Replacement(
         /** To the end of its archive, after the Safekeepers were lost. */
         RECOVERY,
         /** To another Safekeeper group, with every commit. */
-        MOVE
+        MOVE,
+        /** To a higher major version of PostgreSQL, with every commit. */
+        UPGRADE
     }
 
     public Replacement {
@@ -50,5 +54,17 @@ public record Replacement(
             Lsn toLsn,
             List<String> preparedTransactions) {
         this(kind, databaseId, databaseName, toTime, toLsn, preparedTransactions, Optional.empty());
+    }
+
+    /** It is no upgrade. */
+    public Replacement(
+            Kind kind,
+            String databaseId,
+            String databaseName,
+            Optional<Instant> toTime,
+            Lsn toLsn,
+            List<String> preparedTransactions,
+            Optional<BroughtBack> broughtBack) {
+        this(kind, databaseId, databaseName, toTime, toLsn, preparedTransactions, broughtBack, Optional.empty());
     }
 }

@@ -8,7 +8,7 @@ import io.spg99.lifecycle.preflight.Action;
 
 /**
  * Facts about a move, which is a {@link Restoration} that must keep every commit. A database moves to another
- * PostgreSQL build, or to another Safekeeper group.
+ * PostgreSQL build, or to another Safekeeper group. An upgrade is a move to a build of a higher major version.
  */
 final class Moves {
 
@@ -18,10 +18,14 @@ final class Moves {
         return copy.build().isPresent() || copy.groupMove().isPresent();
     }
 
+    static boolean isUpgrade(Existing database, Copy copy) {
+        return Action.of(copy, database.spec().databaseId()) == Action.UPGRADE;
+    }
+
     /** Names a restore or a move for users. */
     static String describe(Existing database, Copy copy) {
         return copy.build()
-                .map(build -> "move to the build " + build)
+                .map(build -> (isUpgrade(database, copy) ? "upgrade" : "move") + " to the build " + build)
                 .or(() -> copy.groupMove().map(move -> "move to Safekeeper group " + move.to()))
                 .orElse(Action.of(copy, database.spec().databaseId()) == Action.RESET ? "reset" : "restore");
     }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -164,6 +165,10 @@ public final class Restoration {
         return running(database).flatMap(Copy::groupMove);
     }
 
+    private boolean upgrades(Existing database) {
+        return running(database).filter(from -> Moves.isUpgrade(database, from)).isPresent();
+    }
+
     private boolean leavesLostGroup(Existing database) {
         return groupMove(database).filter(GroupMove::lost).isPresent();
     }
@@ -214,7 +219,13 @@ public final class Restoration {
                     noteLosses(state);
                     projection.project(state);
                     caller = Optional.of(replyTo);
-                    actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+                    // The check of an upgrade has used part of the request's time, and its caller wants to show the
+                    // progress.
+                    if (Moves.isUpgrade(database, from)) {
+                        answer(state);
+                    } else {
+                        actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+                    }
                 },
                 new RestoreStarted(SealPlans.id(UUID.randomUUID()).in(group).value(), from, actor.now()));
     }
@@ -368,8 +379,9 @@ public final class Restoration {
             return fail(database, reason);
         }
         advance(Trigger.RETRY);
+        String what = upgrades(database) ? "upgrade" : "restore";
         status.setRestoreTrouble(
-                Optional.of((recovery ? "cannot recover the database: " : "the restore is delayed: ") + reason));
+                Optional.of((recovery ? "cannot recover the database: " : "the " + what + " is delayed: ") + reason));
         projection.project(database);
         if (refused) {
             pools.refuseUnrecoverable(database);
@@ -389,12 +401,24 @@ public final class Restoration {
                     database, sealed, SealPlans.replacement(database.spec(), Optional.empty(), made), sealed.cut());
         }
         if (archiving.isComplete(database)) {
-            Replacement replacement = groupMove(database).isPresent()
-                    ? SealPlans.moved(database.spec(), sealed)
-                    : SealPlans.replacement(database.spec(), running(database).map(Copy::source), made);
-            return replace(database, sealed, replacement, Window.archivedEnd(database, storage.known(database)));
+            return replace(
+                    database,
+                    sealed,
+                    replacement(database, made),
+                    Window.archivedEnd(database, storage.known(database)));
         }
         return endWriter(database, DRAIN);
+    }
+
+    private Replacement replacement(Existing database, SealResult.Made made) {
+        Sealed sealed = made.sealed();
+        if (upgrades(database)) {
+            String point = UpgradePoints.freeName(database, ImageKeys.majorOf(sealed.image()), actor.now());
+            return SealPlans.upgraded(database.spec(), sealed, point);
+        }
+        return groupMove(database).isPresent()
+                ? SealPlans.moved(database.spec(), sealed)
+                : SealPlans.replacement(database.spec(), running(database).map(Copy::source), made);
     }
 
     /** @param drain the time in which running transactions may finish */

@@ -37,9 +37,6 @@ import org.apache.pekko.actor.typed.ActorRef;
  */
 final class RestorePoints {
 
-    /** Each of them is in the actor's state, and in the request for a verification. */
-    private static final int MOST_POINTS = 100;
-
     private static final int MOST_ATTEMPTS = 8;
 
     /** Together with the search for the moment, these two are shorter than the API's limit for a request. */
@@ -132,8 +129,9 @@ final class RestorePoints {
             return Optional.of("the database already has a restore point named \"" + create.name()
                     + "\": choose another name, or delete that point first");
         }
-        if (database.timelines().points().size() >= MOST_POINTS) {
-            return Optional.of("the database has " + MOST_POINTS + " restore points, which is the limit: delete one");
+        if (database.timelines().points().size() >= RestorePoint.MOST) {
+            return Optional.of(
+                    "the database has " + RestorePoint.MOST + " restore points, which is the limit: delete one");
         }
         return Optional.empty();
     }
@@ -167,7 +165,7 @@ final class RestorePoints {
             return actor.ignoreStale(ended);
         }
         if (!(ended.outcome() instanceof Outcome.Ok<SealResult> ok)) {
-            return retry(point.get(), Outcome.why(ended.outcome()));
+            return retry(database, point.get(), Outcome.why(ended.outcome()));
         }
         failures = 0;
         return switch (ok.value()) {
@@ -180,8 +178,9 @@ final class RestorePoints {
         };
     }
 
-    private Step.Go retry(RestorePoint point, String reason) {
-        if (++failures >= MOST_ATTEMPTS) {
+    /** Nobody could create the point of an upgrade again, so its seal outlasts an outage. */
+    private Step.Go retry(Existing database, RestorePoint point, String reason) {
+        if (++failures >= MOST_ATTEMPTS && !UpgradePoints.includes(database, point)) {
             failures = 0;
             return giveUp(point, reason);
         }

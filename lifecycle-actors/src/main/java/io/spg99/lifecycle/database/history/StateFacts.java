@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -9,8 +10,10 @@ import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Protection;
+import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.storage.history.Preparation;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +48,7 @@ final class StateFacts {
                 : List.of(new Fact.FullHistory(MOST_FORMER_TIMELINES));
     }
 
-    /** Returns the facts about masks and groups that a request for a restore, a reset or a move meets. */
+    /** Returns the facts that a request for a restore, a reset or a move meets. */
     static List<Fact> ofRequest(Existing database, Copy asked) {
         DatabaseSpec spec = database.spec();
         List<Fact> facts = new ArrayList<>();
@@ -65,11 +68,24 @@ final class StateFacts {
                 && database.timelines().isBeforeMask(asked.source())) {
             facts.add(Fact.Plain.BEFORE_MASK);
         }
+        if (database.base().isPresent() && !hasAssumedVersion(database, asked)) {
+            facts.add(Fact.Plain.OTHER_VERSION);
+        }
+        if (database.timelines().points().size() >= RestorePoint.MOST) {
+            facts.add(Fact.Plain.FULL_POINTS);
+        }
         SafekeeperGroup group = spec.timeline().group();
         asked.groupMove()
                 .filter(move -> !move.from().equals(group))
                 .ifPresent(move -> facts.add(new Fact.OtherGroup(group)));
         return facts;
+    }
+
+    /** An upgrade or a restore may have ended since the API checked the request. */
+    private static boolean hasAssumedVersion(Existing database, Copy asked) {
+        PostgresMajor has = ImageKeys.majorOf(database.made().image());
+        return has == ImageKeys.majorOf(asked.source().base().image())
+                && asked.build().flatMap(PostgresMajor::ofBuild).orElse(has).number() >= has.number();
     }
 
     static List<Fact> ofReplication(Measures known) {

@@ -1,10 +1,12 @@
 package io.spg99.lifecycle.database.history;
 
+import io.spg99.compute.image.ImageKeys;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
@@ -17,6 +19,8 @@ import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -44,20 +48,33 @@ public record TimelineSwitch(
         int lastGeneration = Math.max(
                 database.nextGeneration() - 1,
                 known.archive().map(Measures.Archive::promised).orElse(0));
-        return Step.go(
-                replacement.kind() == Replacement.Kind.MOVE
-                        ? "move to Safekeeper group " + sealed.base().timeline().group()
-                        : replacement.kind().name().toLowerCase(Locale.ROOT) + " to " + replacement.toLsn(),
-                state -> onReplaced(state, database.made(), replacement.kind() != Replacement.Kind.RECOVERY),
-                new TimelineReplaced(
-                        StoredBase.of(SealPlans.base(sealed)),
-                        actor.services().recovery(),
-                        lastGeneration,
-                        formerEnd,
-                        known.storedBytes().orElse(0L),
-                        replacement,
-                        known.trim().map(measures::with).orElse(measures),
-                        now));
+        List<DatabaseEvent> events = new ArrayList<>();
+        replacement
+                .upgrade()
+                .map(upgrade -> UpgradePoints.atEnd(database, upgrade.restorePoint(), formerEnd, now))
+                .ifPresent(point -> events.add(new DatabaseEvent.RestorePointSet(point, now)));
+        events.add(new TimelineReplaced(
+                StoredBase.of(SealPlans.base(sealed)),
+                actor.services().recovery(),
+                lastGeneration,
+                formerEnd,
+                known.storedBytes().orElse(0L),
+                replacement,
+                known.trim().map(measures::with).orElse(measures),
+                now));
+        return new Step.Go(
+                describe(replacement, sealed),
+                events,
+                state -> onReplaced(state, database.made(), replacement.kind() != Replacement.Kind.RECOVERY));
+    }
+
+    private static String describe(Replacement replacement, Sealed sealed) {
+        return switch (replacement.kind()) {
+            case MOVE -> "move to Safekeeper group " + sealed.base().timeline().group();
+            case UPGRADE -> "upgrade to PostgreSQL " + ImageKeys.majorOf(sealed.image());
+            case RESTORE, RESET, RECOVERY ->
+                replacement.kind().name().toLowerCase(Locale.ROOT) + " to " + replacement.toLsn();
+        };
     }
 
     private void onReplaced(Existing database, Base former, boolean fullyArchived) {

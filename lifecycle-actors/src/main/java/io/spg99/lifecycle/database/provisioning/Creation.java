@@ -223,7 +223,7 @@ public final class Creation {
                         .isPresent()
                 : switch (database.timelines().former().getLast().replacement().kind()) {
                     case RESTORE, RESET -> true;
-                    case RECOVERY, MOVE -> false;
+                    case RECOVERY, MOVE, UPGRADE -> false;
                 };
     }
 

@@ -68,7 +68,9 @@ public final class OperationTracker {
         List<LongOperation> all = StateOperations.running(database, actor.services());
         for (LongOperation now : all) {
             // The first state of an operation tells best what it is about.
-            keep(running.getOrDefault(now.id(), now).withProgress(now.progress()));
+            keep(running.getOrDefault(now.id(), now)
+                    .withProgress(now.progress())
+                    .withUpgrade(now.upgrade()));
         }
         StateOperations.ofTimeline(database, actor.services())
                 .ifPresent(now ->

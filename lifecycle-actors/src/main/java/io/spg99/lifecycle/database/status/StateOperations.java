@@ -15,6 +15,7 @@ import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.model.Upgraded;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Preflight;
@@ -66,9 +67,8 @@ final class StateOperations {
                     .withProgress(Optional.of(SEALING)));
         }
         if (timelines.restoring().isPresent()) {
-            return Optional.of(restore(spec, timelines.restoring().get())
-                    .withProgress(
-                            Optional.of(database.lifecycle() == Lifecycle.STOPPING ? "stopping the writer" : SEALING)));
+            LongOperation restore = restore(spec, timelines.restoring().get());
+            return Optional.of(restore.withProgress(Optional.of(progress(database, restore.kind()))));
         }
         if (database.lifecycle() != Lifecycle.CREATING) {
             return Optional.empty();
@@ -78,12 +78,32 @@ final class StateOperations {
                     timelines.former().getLast().replacement().kind().name());
             return Optional.of(
                     LongOperation.of(spec.timelineId(), kind, spec, Optional.empty(), database.timelineSince())
-                            .withProgress(Optional.of(CREATING)));
+                            .withProgress(Optional.of(CREATING))
+                            .withUpgrade(upgrade(timelines)));
         }
         return spec.from()
                 .map(from -> Optional.of(from.source().databaseName()))
                 .map(parent -> LongOperation.of(spec.databaseId(), Kind.BRANCH, spec, parent, database.createdAt()))
                 .map(branch -> branch.withProgress(Optional.of(database.base().isPresent() ? CREATING : SEALING)));
+    }
+
+    private static String progress(Existing database, Kind kind) {
+        if (database.lifecycle() == Lifecycle.STOPPING) {
+            return "stopping the writer";
+        }
+        if (kind != Kind.UPGRADE) {
+            return SEALING;
+        }
+        return database.isAsleep()
+                ? "upgrading the catalogs, extensions and indexes"
+                : "waiting for running transactions";
+    }
+
+    /** Returns the result of the upgrade that has made the current timeline, if one has. */
+    private static Optional<Upgraded> upgrade(Timelines timelines) {
+        return timelines.former().reversed().stream()
+                .findFirst()
+                .flatMap(former -> former.replacement().upgrade());
     }
 
     private static LongOperation ofPoint(DatabaseSpec spec, RestorePoint point) {
@@ -162,6 +182,9 @@ final class StateOperations {
                 timelines
                         .failed()
                         .map(failed -> Map.of(failed.timelineId(), failed.reason()))
+                        .orElse(Map.of()),
+                upgrade(timelines)
+                        .map(result -> Map.of(database.spec().timelineId(), result))
                         .orElse(Map.of()));
     }
 }

@@ -16,6 +16,7 @@ import io.spg99.lifecycle.model.IcuLocale;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
+import io.spg99.lifecycle.model.Upgraded;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
@@ -185,6 +186,18 @@ public final class SealPlans {
                 sealed.lastCommitAt(),
                 sealed.cut(),
                 List.of());
+    }
+
+    public static Replacement upgraded(DatabaseSpec database, Sealed sealed, String restorePoint) {
+        return new Replacement(
+                Replacement.Kind.UPGRADE,
+                database.databaseId(),
+                database.name(),
+                sealed.lastCommitAt(),
+                sealed.cut(),
+                List.of(),
+                Optional.empty(),
+                Optional.of(new Upgraded(restorePoint, sealed.affectedIndexes())));
     }
 
     /** @param from empty for a recovery */

@@ -1,0 +1,131 @@
+package io.spg99.client;
+
+import io.spg99.settings.Plural;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** {@code spg99 db upgrade}. */
+final class UpgradeCommand {
+
+    private UpgradeCommand() {}
+
+    static Command command() {
+        return Watch.always(Command.of(
+                                "db upgrade",
+                                "TENANT/DB",
+                                "Upgrade a database to a higher major version of PostgreSQL.",
+                                UpgradeCommand::run)
+                        .option("--to VERSION", "The major version, such as 18.")
+                        .option("--check", "Change nothing, and list the obstacles and what would be lost.")
+                        .option("--postgres-build NAME", "The build of that version (default: the one added last).")
+                        .option("-y, --yes", "Do not ask for confirmation."))
+                .examples("acme/shop --to 18 --check", "acme/shop --to 18");
+    }
+
+    private static void run(Call call) {
+        DatabaseName name = call.database();
+        String to = call.required("--to");
+        Json report = post(call, true);
+        List<Json> obstacles = report.items("obstacles");
+        if (call.has("--check") || !obstacles.isEmpty()) {
+            print(call, report);
+        }
+        if (!obstacles.isEmpty()) {
+            throw Failure.failed("%s cannot be upgraded to PostgreSQL %s, because of %s; nothing was changed"
+                    .formatted(name, to, Plural.of(obstacles.size(), "obstacle")));
+        }
+        if (report.get("from_version").equals(report.get(PostgresOptions.VERSION))) {
+            call.say("%s runs on PostgreSQL %s already. Nothing was changed.".formatted(name, to));
+            if (!call.has("--check")) {
+                DatabaseSummary.print(call.output(), call.api().get(name.path()));
+            }
+        } else if (call.has("--check")) {
+            call.say("The check has found no obstacle. 'spg99 db branch %s trial --postgres %s' rehearses the upgrade."
+                    .formatted(name, to));
+        } else {
+            upgrade(call, report);
+        }
+    }
+
+    private static Json post(Call call, boolean check) {
+        return call.api()
+                .post(
+                        call.database().path() + "/upgrade",
+                        PostgresOptions.addTo(Json.object().with("check", check), call, "--to"));
+    }
+
+    private static void print(Call call, Json report) {
+        if (call.output().isTable()) {
+            report.items("obstacles")
+                    .forEach(obstacle -> call.output().raw("Obstacle: " + Cells.message(obstacle.text()) + "\n"));
+            report.items("losses")
+                    .forEach(loss -> call.output().raw("Loss: " + Cells.message(loss.text("message")) + "\n"));
+        } else {
+            call.printOne(report);
+        }
+        call.caller().out().flush();
+    }
+
+    /** An upgrade keeps every commit, so a script needs {@code --yes} only if something would be lost. */
+    private static void upgrade(Call call, Json report) {
+        DatabaseName name = call.database();
+        String to = report.text(PostgresOptions.VERSION);
+        String losses = report.items("losses").stream()
+                .map(loss -> " " + loss.text("message"))
+                .collect(Collectors.joining());
+        if (call.caller().terminal().isPresent() || !losses.isEmpty()) {
+            call.confirm("Upgrade %s on %s to PostgreSQL %s? Its clients wait, and long transactions fail.%s"
+                    .formatted(name, call.serverUrl(), to, losses));
+        }
+        Json accepted = post(call, false);
+        Json operation = OperationCommands.awaitWithProgress(call, name.toString(), accepted)
+                .orElseThrow(() -> Failure.failed(
+                        "the upgrade has no record: 'spg99 db show %s' shows the version".formatted(name)));
+        call.say("Upgraded %s to PostgreSQL %s.".formatted(name, to));
+        OperationCommands.sayLosses(call, accepted);
+        awaitPoint(call, operation.get("upgrade").text("restore_point"));
+        sayResult(call, operation);
+        DatabaseSummary.print(
+                call.output(),
+                call.api()
+                        .get(name.path())
+                        .with("operation_id", operation.get("id"))
+                        .with("losses", accepted.get("losses"))
+                        .with("upgrade", operation.get("upgrade")));
+    }
+
+    /** The command that goes back should work as soon as it is printed. */
+    private static void awaitPoint(Call call, String point) {
+        Json creating = Json.object().with("state", "creating");
+        String path = call.database().path() + Api.path("restore-points", point);
+        Optional<Json> ready = Watch.until(
+                call,
+                "the restore point " + point,
+                creating,
+                Watch.despiteOutages(() -> call.api().find(path), creating),
+                now -> now.filter(found -> found.text("state").equals("creating"))
+                        .isEmpty());
+        if (ready.isEmpty()) {
+            throw Failure.failed(
+                    "the upgrade has succeeded, but its restore point is missing: 'spg99 operations %1$s' shows why, and 'spg99 db restore %1$s --undo' goes back"
+                            .formatted(call.database()));
+        }
+    }
+
+    /** Says nothing unless the operation is an upgrade that has replaced the timeline. */
+    static void sayResult(Call call, Json operation) {
+        Json result = operation.get("upgrade");
+        if (result.isNull()) {
+            return;
+        }
+        List<String> indexes =
+                result.items("affected_indexes").stream().map(Json::text).toList();
+        if (!indexes.isEmpty()) {
+            call.say("Some indexes were not rebuilt: %s. %s"
+                    .formatted(String.join(", ", indexes), result.text("advice")));
+        }
+        call.say("'spg99 db restore %s/%s --at %s' goes back to the former version, and undoes all later commits."
+                .formatted(operation.text("tenant"), operation.text("database"), result.text("restore_point")));
+    }
+}

@@ -1,0 +1,52 @@
+package io.spg99.lifecycle.http;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.spg99.lifecycle.model.Json;
+import io.spg99.lifecycle.operation.Change;
+import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.PostgresChoice;
+import io.spg99.lifecycle.operation.UpgradeReport;
+import io.spg99.lifecycle.operation.Use;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+
+/** Upgrades a database to a higher major version of PostgreSQL, or only checks whether that is possible. */
+record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
+
+    private static final String CHECK = "check";
+
+    List<Route> routes() {
+        return List.of(Route.post("/v2/tenants/{tenant}/dbs/{database}/upgrade", this::upgrade)
+                .rightsOf(Use.UPGRADE)
+                .body(List.of(PostgresChoice.VERSION, Change.BUILD, CHECK)));
+    }
+
+    private CompletionStage<HttpResponse> upgrade(ApiRequest request) {
+        DatabaseOperations.Upgrade upgrade =
+                new DatabaseOperations.Upgrade(request.target(), request.body().postgres());
+        if (request.body().bool(CHECK).orElse(false)) {
+            return operations.check(request.asCaller(), upgrade).thenApply(UpgradeRoutes::unchanged);
+        }
+        return operations.upgrade(request.asCaller(), upgrade).thenCompose(applied -> {
+            int version = applied.view().postgresVersion();
+            return applied.begun().isPresent()
+                    ? answers.of(StatusCodes.ACCEPTED, applied, Map.of())
+                    : completedStage(unchanged(new UpgradeReport(
+                            version, version, applied.view().history().postgresBuild(), List.of(), List.of())));
+        });
+    }
+
+    /** The audit log has such a request, but the events must not show it as an upgrade. */
+    private static HttpResponse unchanged(UpgradeReport report) {
+        ObjectNode json = Json.MAPPER.valueToTree(report);
+        if (report.fromVersion() == report.postgresVersion()) {
+            json.put("message", "the database has PostgreSQL " + report.postgresVersion() + " already");
+        }
+        return Responses.ok(json).addAttribute(OperationLog.ROUTINE, true);
+    }
+}

@@ -1,0 +1,182 @@
+package io.spg99.lifecycle.database;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.gateway.pool.FreezeEvent;
+import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.message.HistoryEvent;
+import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.Copy;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.LongOperation.Kind;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.lifecycle.model.Source;
+import io.spg99.lifecycle.model.Upgraded;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.quorum.QuorumCommand;
+import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** What the Database actor does around the seal that upgrades a database or a branch. */
+class DatabaseUpgradeTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
+    private static final Instant AT = new MutableClock().instant();
+    private static final Optional<String> BUILD = Optional.of("18-icu");
+    private static final String IMAGE_OF_18 = "pg18.6-of-18-icu";
+    private static final Lsn END = Samples.BASE.end().plus(5000);
+    private static final Copy PARENT = new Copy(
+            new Source("parent", "shop", Samples.SOURCE.base(), END, Optional.empty(), Optional.empty()), false);
+
+    private final FakeHistories histories = new FakeHistories();
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private World asleep(DatabaseSpec spec, String image, Stream<String> points) {
+        Stream<DatabaseEvent> created = Stream.of(
+                new DatabaseEvent.DatabaseCreated(spec, AT),
+                DatabaseEvent.BaseMade.of(new Base(image, Samples.BASE), AT),
+                new DatabaseEvent.TimelineCreated(AT));
+        Stream<DatabaseEvent> kept = points.map(name -> new DatabaseEvent.RestorePointSet(
+                new RestorePoint(
+                        name,
+                        "%032x".formatted(name.hashCode()),
+                        Samples.SOURCE,
+                        AT,
+                        Optional.empty(),
+                        Samples.POINT.kept()),
+                AT));
+        return World.after(
+                KIT, histories.services(0), Stream.concat(created, kept).toArray(DatabaseEvent[]::new));
+    }
+
+    private static DatabaseReply move(World world, Optional<String> build) {
+        world.database.tell(new Database.Restore(new Copy(Samples.SOURCE, true, build), world.replies.getRef()));
+        return world.replies.receiveMessage();
+    }
+
+    private static void finish(FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal, String image) {
+        TimelineBase base = Samples.RESTORED.timeline();
+        TimelineBase made = new TimelineBase(
+                seal.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
+        seal.answer()
+                .complete(new HistoryAnswer.SealMade(new Sealed(image, made, END, Optional.empty(), List.of(), 10)
+                        .withAffectedIndexes(List.of("words"))));
+    }
+
+    @Test
+    void givenASlowSealAndALostActor_thenTheUpgradeEndsWithAPointAtTheLastCommit() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        world.wake(2);
+
+        assertInstanceOf(DatabaseReply.Accepted.class, move(world, BUILD));
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        world.expectQuorum(QuorumCommand.Prepare.class)
+                .replyTo()
+                .tell(new QuorumReply.Prepared(
+                        3, Samples.BASE.history().append(2, Samples.BASE.end()), END, List.of()));
+        histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> seal = histories.nextSeal();
+        world.timePasses(Duration.ofMinutes(30));
+        finish(seal, IMAGE_OF_18);
+        world.expectQuorum(QuorumCommand.Create.class);
+        world.restart();
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+
+        Upgraded result = new Upgraded("before_upgrade_to_18", List.of("words"));
+        assertEquals(
+                Optional.of(result),
+                world.catalog.awaitOperation(Kind.UPGRADE, State.SUCCEEDED).upgrade());
+        SealRequest point = histories.nextSeal().request();
+        assertEquals(seal.request().image(), point.image());
+        assertEquals(Optional.of(END), point.cut().lsn());
+        assertEquals(Optional.empty(), point.build());
+    }
+
+    @Test
+    void givenATakenNameAndALongOutage_thenTheFormerTimelineStaysUntilThePointIsSealed() {
+        World world = asleep(Samples.spec("db1"), "image", Stream.of("before_upgrade_to_18"));
+        move(world, BUILD);
+        finish(histories.nextSeal(), IMAGE_OF_18);
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+
+        for (int attempt = 0; attempt < 10; attempt++) {
+            histories.nextSeal().answer().completeExceptionally(new IOException("the bucket is away"));
+            world.awaitEvent(HistoryEvent.PointSealEnded.class);
+            world.timePasses(Duration.ofDays(1));
+        }
+
+        assertEquals(0, world.store.deleted.get());
+        finish(histories.nextSeal(), "image");
+        assertEquals(
+                Optional.of("before_upgrade_to_18_2"),
+                world.catalog
+                        .awaitOperation(Kind.RESTORE_POINT, State.SUCCEEDED)
+                        .target());
+    }
+
+    @Test
+    void givenTheMostPointsOrAHigherVersion_thenTheMoveDoesNotBegin() {
+        World full = asleep(
+                Samples.spec("db1"),
+                "image",
+                IntStream.range(0, RestorePoint.MOST).mapToObj(number -> "p" + number));
+        World newer = asleep(Samples.spec("db1"), IMAGE_OF_18, Stream.empty());
+
+        assertTrue(assertInstanceOf(DatabaseReply.Conflict.class, move(full, BUILD))
+                .message()
+                .contains("the limit"));
+        assertTrue(assertInstanceOf(DatabaseReply.Conflict.class, move(newer, Optional.of("bundled")))
+                .message()
+                .contains("another version"));
+    }
+
+    @Test
+    void givenAPageserverThatDoesNotUpgrade_thenTheBranchFails() {
+        World world = new World(KIT, histories.services(0));
+        world.database.tell(
+                new Database.Create(Samples.spec(world.id).withFrom(PARENT).withBuild(BUILD), world.replies.getRef()));
+
+        finish(histories.nextSeal(), "pg17.11-on-18-icu");
+
+        assertTrue(world.replies
+                .expectMessageClass(DatabaseReply.Conflict.class)
+                .message()
+                .contains("older version"));
+    }
+
+    @Test
+    void givenABranchWithAHigherVersion_whenItIsReset_thenTheSealUpgradesAgain() {
+        World world = asleep(Samples.spec("db1").withFrom(PARENT).withBuild(BUILD), IMAGE_OF_18, Stream.empty());
+
+        world.database.tell(new Database.Restore(PARENT, world.replies.getRef()));
+
+        SealRequest request = histories.nextSeal().request();
+        assertEquals(BUILD, request.build());
+        assertEquals(SealRequest.Contents.BRANCH, request.contents());
+    }
+}

@@ -1,6 +1,8 @@
 # The container image of SPG99. docs/operations/docker.md says how to use it.
 # BASE is any image of Debian 13.
 ARG BASE=debian:13-slim
+# MICROMAMBA is any image with that program and a shell.
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
 
 # This stage leaves the unpacked archive in /spg99. 'mvn -Pimage package' replaces it with the archive that it has built.
 FROM ${BASE} AS build
@@ -15,6 +17,15 @@ RUN --mount=type=cache,target=/root/.m2/repository \
     mvn --batch-mode --no-transfer-progress -Dunchecked -Dmaven.test.skip=true --projects distribution --also-make package \
     && mkdir /spg99 \
     && tar --extract --file distribution/target/packages/spg99-*.tar.gz --directory /spg99 --strip-components 1
+
+# Debian 13 has no PostgreSQL 18, so this stage leaves conda-forge's in /postgres/build. 'mvn -Pimage package' runs the
+# same script itself if the machine has micromamba.
+FROM ${MICROMAMBA} AS postgres-18
+USER root
+WORKDIR /source
+COPY distribution/postgres.sh distribution/
+COPY cluster-config/src/main/resources/io/spg99/cluster/builds cluster-config/src/main/resources/io/spg99/cluster/builds
+RUN sh distribution/postgres.sh /postgres 18 /usr/lib/spg99/postgres/conda-forge-18
 
 FROM ${BASE}
 # The user postgres is a second name of spg99. Debian's package must create no cluster, and its TLS key is removed,
@@ -33,12 +44,13 @@ RUN groupadd --gid 10099 spg99 \
 ENV HOME=/var/lib/spg99 LC_ALL=C.UTF-8 SPG99_TRAINING=off \
     PGHOST=/run/postgresql,127.0.0.1 PGUSER=postgres PGPASSFILE=/run/postgresql/pgpass \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/usr/lib/postgresql/17/bin
+COPY --from=postgres-18 /postgres/build /usr/lib/spg99/postgres/conda-forge-18
 COPY --from=build /spg99 /usr/lib/spg99
 COPY --chmod=755 distribution/image/prepare /usr/lib/spg99/image/
 RUN /usr/lib/spg99/image/prepare
 COPY --chmod=755 distribution/image/* /usr/lib/spg99/image/
 
-LABEL org.opencontainers.image.title=SPG99 org.opencontainers.image.description="Serverless PostgreSQL on stock PostgreSQL 17"
+LABEL org.opencontainers.image.title=SPG99 org.opencontainers.image.description="Serverless PostgreSQL on stock PostgreSQL 17 and 18"
 WORKDIR /var/lib/spg99
 # These two stay writable under --read-only.
 VOLUME /var/lib/spg99 /run/postgresql

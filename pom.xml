@@ -9,7 +9,7 @@
   <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>SPG99</name>
-  <description>Serverless PostgreSQL on stock PostgreSQL 17</description>
+  <description>Serverless PostgreSQL on stock PostgreSQL 17 and 18</description>
 
   <modules>
     <module>test-rules</module>

@@ -37,11 +37,19 @@ if [ -f "$base" ]; then
 fi
 tar xzf "$out/spg99-$version.tar.gz" --directory="$work/spg99" --strip-components=1
 
+# The build then needs no image with micromamba, and uses this machine's mirror and cache.
+postgres=''
+if command -v micromamba >/dev/null; then
+    postgres=$work/added
+    sh "$home/distribution/postgres.sh" "$postgres/postgres" 18 /usr/lib/spg99/postgres/conda-forge-18
+fi
+
 # Podman and Buildah would put localhost/ before a short name. The chart of a clone asks for the second tag, because it
 # does not know the commit.
 name=docker.io/library/spg99
 set -- "$name:$version" "$name:${version%%-*}" "$name:latest"
-"$builder" build --build-context "build=$work" ${base:+--build-arg "BASE=$base"} --tag "$1" --tag "$2" --tag "$3" \
+"$builder" build --build-context "build=$work" ${postgres:+--build-context "postgres-18=$postgres"} \
+    ${base:+--build-arg "BASE=$base"} --tag "$1" --tag "$2" --tag "$3" \
     --label "org.opencontainers.image.version=$version" --label "org.opencontainers.image.created=$time" \
     --label "org.opencontainers.image.revision=$(echo "$version" | cut -d - -f 3)" "$home"
 if [ "$builder" = buildah ]; then

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: spg99
-description: Serverless PostgreSQL on stock PostgreSQL 17
+description: Serverless PostgreSQL on stock PostgreSQL 17 and 18
 type: application
 version: 0.4.0
 appVersion: 0.4.0

@@ -108,6 +108,13 @@ final class ContainerCases {
                         "psql as a job",
                         "docker compose run --rm -T -e PGPASSWORD=secret db psql -h db app -Atc 'SELECT 6 * 7'",
                         "42"),
+                new Call("a first database on 18, and its programs", """
+                        trap 'docker rm --force --volumes newer' EXIT
+                        docker run --detach --name newer -e POSTGRES_PASSWORD=secret -e SPG99_DEFAULT_POSTGRES_VERSION=18 spg99
+                        docker exec newer sh -c 'until /usr/lib/spg99/image/health; do sleep 0.5; done' || docker logs newer
+                        docker exec newer psql -c 'CREATE EXTENSION vector' -c 'CREATE TABLE t (id uuid DEFAULT uuidv7())'
+                        docker exec newer su - postgres -c 'pg_dump -U postgres'
+                        """, "DEFAULT uuidv7()"),
                 new Call(
                         "bash",
                         RUN + "spg99 bash -ec 'hash awk gunzip hostname less sort touch; echo $((6 * 7))'",

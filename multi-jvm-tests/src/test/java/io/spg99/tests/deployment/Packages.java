@@ -48,7 +48,8 @@ final class Packages {
     static synchronized Path image() throws IOException {
         assumeTrue(Files.exists(base()), "the image's base is missing: run .ci/install as root");
         Path place = Prepared.directory("container").orElseThrow();
-        List<Path> inputs = new ArrayList<>(List.of(archive(), DISTRIBUTION.resolveSibling("Dockerfile")));
+        List<Path> inputs = new ArrayList<>(
+                List.of(archive(), DISTRIBUTION.resolveSibling("Dockerfile"), DISTRIBUTION.resolve("postgres.sh")));
         inputs.addAll(FileTree.children(DISTRIBUTION.resolve("image")));
         Path image = place.resolve(inputs.stream()
                         .mapToLong(input -> input.toFile().lastModified())

@@ -120,6 +120,9 @@ final class DatabaseCommands {
                         .option("--from SOURCE", "A dump file or a connection string; env:NAME or - reads the string.")
                         .option("--check", "Change nothing, and list what will not carry over.")
                         .option("--follow", "Then follow the source until 'db cutover'. Run it again to see the lag.")
+                        .option(
+                                "--postgres VERSION",
+                                "Its major version (default: the platform's, or a newer source's).")
                         .option("--verify HOW", "Compare checksums (default), or only counts, which is faster.")
                         .option("--jobs N", "How many tables are copied at a time (default: 2 to 4, by the CPUs).")
                         .option("--exclude-schema LIST", "The schemas to leave out, with commas.")

@@ -79,7 +79,7 @@ record Dsn(
     }
 
     /** Returns empty for a database that the first login will create. */
-    private static Optional<Json> describe(Call call, DatabaseName name) {
+    static Optional<Json> describe(Call call, DatabaseName name) {
         return name.database().matches("postgres|template1")
                 ? call.api().find(name.path())
                 : Optional.of(call.api().get(name.path()));

@@ -1,6 +1,8 @@
 package io.spg99.client;
 
 import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.Endpoint;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.export.Export;
 import io.spg99.client.transfer.export.NewFile;
@@ -21,15 +23,18 @@ final class ExportCommand {
         }
         HistoryRetention.requireKnown(call, call.api().get(name.path()));
         Moment moment = Moment.of(call);
-        ClientPrograms programs = ClientPrograms.find(call.environment(), ClientPrograms.PLATFORM_MAJOR);
+        // A machine without any programs fails before it has created a branch.
+        ClientPrograms.find(call.environment(), PostgresVersions.BUNDLED);
         Progress progress = ImportCommand.progress(call.caller());
         try (ExportBranch branch = new ExportBranch(call);
                 NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {
             progress.say("Creating the temporary branch %s.".formatted(branch.name()));
             Moment resolved =
                     moment.resolved(branch.create(moment, ExportBranch.RENEWAL).get("branched_at"));
-            Export.Result result = Export.run(
-                    programs, Dsn.of(call, branch.name(), Optional.empty()).endpoint(), file, progress);
+            // The moment can be on another version than the database is now.
+            Endpoint server = Dsn.of(call, branch.name(), Optional.empty()).endpoint();
+            Export.Result result =
+                    Export.run(ClientPrograms.forServer(call.environment(), server), server, file, progress);
             long bytes = file.commit();
             progress.say("Wrote %s as of %s to %s, in pg_dump's custom format.".formatted(name, resolved, path));
             if (!result.unloggedTables().isEmpty()) {

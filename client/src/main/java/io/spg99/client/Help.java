@@ -24,7 +24,7 @@ final class Help {
     private Help() {}
 
     static String all(List<Command> commands) {
-        return "Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17.\n\nRun a platform:\n"
+        return "Usage: spg99 COMMAND\nServerless PostgreSQL on stock PostgreSQL 17 and 18.\n\nRun a platform:\n"
                 + table(PLATFORM)
                 + "\nUse a platform:\n"
                 + table(rows(commands))

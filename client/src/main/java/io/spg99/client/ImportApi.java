@@ -2,11 +2,14 @@ package io.spg99.client;
 
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Platform;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Target;
+import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.DatabaseSetting;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /** Makes the API calls of an import, for the database that the command's first argument names. */
 final class ImportApi implements Platform {
@@ -52,10 +55,49 @@ final class ImportApi implements Platform {
 
     @Override
     public String create(String source, Optional<String> locale) {
+        return create(source, locale, Optional.empty());
+    }
+
+    @Override
+    public int versionFor(Optional<Integer> sourceVersion) {
+        PostgresVersions offered = offered();
+        int major = chosenVersion(call).orElseGet(() -> offered.forSource(sourceVersion));
+        if (!offered.installed().contains(major)) {
+            throw new TransferFailure("the platform does not offer PostgreSQL " + major
+                    + (major > PostgresVersions.BUNDLED && major <= PostgresVersions.NEWEST_SOURCE
+                            ? ": its operator can run '" + PostgresVersions.addCommand(major) + "'"
+                            : ""));
+        }
+        return major;
+    }
+
+    static Optional<Integer> chosenVersion(Call call) {
+        return PostgresOptions.versionIn(PostgresOptions.addTo(Json.object(), call, "--postgres"));
+    }
+
+    private PostgresVersions offered() {
+        return call.api()
+                .find("/v2/database-settings")
+                .flatMap(answer -> PostgresOptions.versionIn(answer)
+                        .map(standard -> new PostgresVersions(
+                                standard,
+                                answer.items("postgres_versions").stream()
+                                        .map(version -> Integer.valueOf(version.text()))
+                                        .collect(Collectors.toSet()))))
+                .orElse(PostgresVersions.ONLY_BUNDLED);
+    }
+
+    @Override
+    public String create(String source, Optional<String> locale, Optional<Integer> sourceVersion) {
         String shown = Cells.plain(source.substring(Math.max(0, source.length() - SOURCE_LENGTH)));
         Json body = SettingOptions.read(call)
                 .with("name", name.database())
                 .with(FIELD, Json.object().with("source", shown));
+        int major = versionFor(sourceVersion);
+        // An older platform does not know this field.
+        if (major != offered().standard()) {
+            body.with(PostgresOptions.VERSION, Json.parse(String.valueOf(major)));
+        }
         String field = DatabaseSetting.LOCALE.field();
         boolean fromSource = locale.isPresent() && !body.has(field);
         if (fromSource) {
@@ -64,7 +106,7 @@ final class ImportApi implements Platform {
         Api.Answer answer = call.api().send("POST", name.listPath(), body.line());
         // An older platform has no locales. The import then warns of the other sort order.
         if (fromSource && Refusals.isUnknownField(answer, field)) {
-            return create(source, Optional.empty());
+            return create(source, Optional.empty(), sourceVersion);
         }
         if (answer.good()) {
             return Json.parse(answer.text()).text("id");

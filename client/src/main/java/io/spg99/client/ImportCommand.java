@@ -4,9 +4,11 @@ import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.Import;
 import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.ServerSource;
 import io.spg99.client.transfer.Source;
+import io.spg99.client.transfer.TransferFailure;
 import io.spg99.client.transfer.file.FileSource;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.Plural;
@@ -60,28 +62,28 @@ final class ImportCommand {
 
     /** Returns the findings for the database that the call would create. */
     static List<Finding> check(Call call, Source source) {
-        Json locale = SettingOptions.read(call).get(DatabaseSetting.LOCALE.field());
-        List<Finding> findings = new ArrayList<>(checkName(call));
-        if (locale.isNull()) {
-            findings.addAll(Import.check(source));
-        } else {
-            findings.addAll(Import.check(
-                    source, DatabaseSetting.isReset(locale.text()) ? SortOrder.CODE_POINTS : locale.text()));
-        }
-        return findings;
-    }
-
-    /** A source can be checked before there is a platform. */
-    private static List<Finding> checkName(Call call) {
+        Optional<String> locale = Optional.of(SettingOptions.read(call).get(DatabaseSetting.LOCALE.field()))
+                .filter(given -> !given.isNull())
+                .map(given -> DatabaseSetting.isReset(given.text()) ? SortOrder.CODE_POINTS : given.text());
+        Optional<Integer> sourceVersion = source.version();
+        int major = ImportApi.chosenVersion(call).orElse(PostgresVersions.BUNDLED);
+        List<Finding> findings = new ArrayList<>();
         try {
-            return Import.checkName(new ImportApi(call));
+            ImportApi platform = new ImportApi(call);
+            findings.addAll(Import.checkName(platform));
+            major = platform.versionFor(sourceVersion);
+        } catch (TransferFailure e) {
+            findings.add(new Finding(Finding.Severity.BLOCKER, "version", e.getMessage() + ".", ""));
         } catch (Failure e) {
-            return List.of(new Finding(
+            // A source can be checked before there is a platform.
+            findings.add(new Finding(
                     Finding.Severity.NOTE,
                     "name",
                     "The platform was not asked whether the name is free.",
                     e.getMessage() + "."));
         }
+        findings.addAll(Import.check(source, locale, major));
+        return findings;
     }
 
     private static Source source(Call call, String from, ImportOptions options) {

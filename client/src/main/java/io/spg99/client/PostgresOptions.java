@@ -27,6 +27,11 @@ final class PostgresOptions {
         return body;
     }
 
+    /** Returns empty if the object names no version, as in the answers of an older platform. */
+    static Optional<Integer> versionIn(Json object) {
+        return object.isNull(VERSION) ? Optional.empty() : Optional.of((int) object.number(VERSION));
+    }
+
     static Optional<Json> parse(String text) {
         return Optional.of(text.strip())
                 .filter(digits -> digits.matches("[1-9]\\d{0,2}"))

@@ -1,8 +1,11 @@
 package io.spg99.client;
 
+import io.spg99.client.transfer.ClientPrograms;
+import io.spg99.client.transfer.PostgresVersions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Runs PostgreSQL's client programs on a database: {@code spg99 psql}, {@code pgbench}, {@code pg_dump}. */
@@ -30,8 +33,23 @@ final class ProgramCommands {
             throw Failure.wrongCall(
                     "--output does not apply to %s: put its own options after TENANT/DB".formatted(program));
         }
+        String path = choose(call, program);
+        call.output().raw(Dsn.of(call).script(path, call.otherArguments()));
+    }
+
+    /** Prefers a program that knows the database's version. Only pg_dump refuses a newer server. */
+    private static String choose(Call call, String program) {
+        Optional<Integer> version = Dsn.describe(call, call.database()).flatMap(PostgresOptions::versionIn);
+        Optional<Path> found = version.flatMap(major -> ClientPrograms.locate(call.environment(), program, major));
+        if (found.isPresent()) {
+            return found.get().toString();
+        }
+        if (version.isPresent() && program.equals("pg_dump")) {
+            throw Failure.failed("%s needs pg_dump %d or newer; '%s' installs it"
+                    .formatted(call.database(), version.get(), PostgresVersions.addCommand(version.get())));
+        }
         requireInstalled(call.caller(), program);
-        call.output().raw(Dsn.of(call).script(program, call.otherArguments()));
+        return program;
     }
 
     private static void requireInstalled(Caller caller, String program) {

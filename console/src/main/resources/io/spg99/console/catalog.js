@@ -28,7 +28,8 @@ const OID = `to_regclass(format('%I.%I', $1::text, $2::text))`;
 const TABLE = `SELECT c.relkind::text AS kind, c.reltuples::float8 AS estimate,
     CASE WHEN c.relkind IN ('v', 'm') THEN pg_get_viewdef(c.oid, true) END AS definition,
     coalesce((SELECT k.names FROM pg_index i, LATERAL (
-        SELECT json_agg(a.attname ORDER BY u.place) AS names, bool_and(a.attnotnull) AS filled
+        SELECT json_agg(a.attname ORDER BY u.place) AS names, bool_and(a.attnotnull AND NOT EXISTS (SELECT FROM pg_constraint
+            WHERE conrelid = c.oid AND contype = 'n' AND conkey[1] = a.attnum AND NOT convalidated)) AS filled
         FROM unnest(i.indkey::int2[]) WITH ORDINALITY u (number, place)
           JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = u.number
         WHERE u.place <= i.indnkeyatts) k
@@ -56,7 +57,9 @@ const COLUMNS = `SELECT a.attname AS name, format_type(a.atttypid, a.atttypmod) 
 const INDEXES = `SELECT c.relname AS name, pg_get_indexdef(c.oid) AS definition, pg_relation_size(c.oid)::float8 AS bytes
   FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid WHERE i.indrelid = ${OID} ORDER BY i.indisprimary DESC, 1`;
 
-const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(oid, true) AS definition FROM pg_constraint WHERE conrelid = ${OID} ORDER BY 1`;
+/** The list of columns already shows a valid NOT NULL. */
+const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(oid, true) AS definition FROM pg_constraint
+  WHERE conrelid = ${OID} AND NOT (contype = 'n' AND convalidated) ORDER BY 1`;
 
 /**
  * @param {string} path of the database

@@ -46,7 +46,7 @@ function stepView(node, total) {
     <div class="step">
       <b>${node['Node Type']}</b> ${of ? html`<code>${of}</code>` : nothing}
       <meter min="0" max=${total || 1} value=${own} title=${t('plan_share')} aria-label=${t('plan_share')}></meter>
-      <span>${t('sql_rows', { count: count(isMeasured ? node['Actual Rows'] * node['Actual Loops'] : node['Plan Rows']) })}</span>
+      <span>${t('sql_rows', { count: count(isMeasured ? Math.round(node['Actual Rows'] * node['Actual Loops']) : node['Plan Rows']) })}</span>
       ${isMeasured ? html`<span>${t('plan_expected', { count: count(node['Plan Rows'] * node['Actual Loops']) })}</span>` : nothing}
     </div>
     ${DETAILS.filter((name) => node[name] !== undefined).map((name) => html`<p><small>${name}</small> <code>${[node[name]].flat().join(', ')}</code></p>`)}

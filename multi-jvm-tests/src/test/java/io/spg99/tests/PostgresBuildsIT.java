@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -84,12 +85,16 @@ class PostgresBuildsIT {
     static void startAndAdd() throws Exception {
         Path pgvector = InstalledTools.directory("pgvector");
         assumeTrue(Files.isDirectory(pgvector), "pgvector is not installed: run .ci/install");
+        Path eighteen = InstalledTools.directory("postgres-18");
+        assumeTrue(Files.isDirectory(eighteen), "PostgreSQL 18 is not installed: run .ci/install");
         directory = DevProcess.temporaryDirectory();
         // As root the servers run as another user, which cannot enter root's home.
         Path installed = directory.resolve("conda");
         FileTree.link(pgvector, installed);
         builds = directory.resolve("builds");
-        environment = Map.of(BuildDirectories.VARIABLE, builds.toString());
+        Path newer = FileTree.makeOpen(directory.resolve("newer"));
+        FileTree.link(eighteen, newer.resolve("18"));
+        environment = Map.of(BuildDirectories.VARIABLE, builds + ":" + newer);
         dev = DevProcess.start(directory.resolve("data"), environment);
         create("{\"name\":\"words\"}");
         create("{\"name\":\"sorted\",\"locale\":\"en-US\"}");
@@ -121,7 +126,7 @@ class PostgresBuildsIT {
             ledger.start(2);
             ledger.awaitProgress(20);
             long generation = describe("app").path("generation").asLong();
-            assertContains(refusal("app", "17-icu1"), "only " + added + ", bundled");
+            assertContains(refusal("app", "17-icu1"), "only " + added + ", 18-icu78-lz4, bundled");
             assertEquals(generation, describe("app").path("generation").asLong(), "the writer was not disturbed");
 
             move("app", added);
@@ -275,6 +280,8 @@ class PostgresBuildsIT {
                 .output();
 
         assertContains(said, "the build " + added);
+        assertContains(said, "the build 18-icu");
+        assertFalse(said.matches("(?s).*PostgreSQL 18\\.\\d+, which is older.*"), said);
         assertEquals(version < bundled, said.contains("17." + version + ", which is older than the bundled"), said);
     }
 
@@ -440,6 +447,73 @@ class PostgresBuildsIT {
         for (String entry : List.of("conda-forge-17", "conda-forge-18", "client-18")) {
             assertTrue(Files.isExecutable(other.resolve(entry).resolve("bin/pg_dump")), entry);
         }
+    }
+
+    @Test
+    void givenWhatOnly18Has_whenItIsFollowedRestoredMaskedAndExported_thenItStays() throws Exception {
+        SourceServer source = SourceServer.shared(18);
+        source.createDatabase("hotel", "");
+        source.execute("hotel", ClassPathText.read(PostgresBuildsIT.class, "/import/eighteen.sql"));
+
+        client("db", "import", "demo/hotel", "--from", source.dsn("hotel"), "--follow");
+        source.execute("hotel", "UPDATE booking SET guest = 'Bea' WHERE room = 1");
+        client("db", "cutover", "demo/hotel");
+        assertCopied(source, "hotel", "hotel");
+
+        String dump = directory.resolve("hotel.dump").toString();
+        client("pg_dump", "demo/hotel", "--format=custom", "--statistics", "--file=" + dump);
+        client("db", "import", "demo/loaded", "--from", dump);
+        assertCopied(source, "hotel", "loaded");
+        client("db", "export", "demo/hotel", dump, "--force");
+
+        client("db", "restore", "demo/hotel", "--table", "booking", "--at", "now");
+        String facts = """
+                SELECT ARRAY(SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = '%1$s'::regclass
+                    UNION SELECT concat(attname, attgenerated) FROM pg_attribute WHERE attrelid = '%1$s'::regclass
+                    UNION SELECT t::text FROM %1$s t ORDER BY 1)""";
+        assertEquals(sql("hotel", facts.formatted("booking")), sql("hotel", facts.formatted("booking_restored")));
+
+        create("""
+                {"name":"masked","from":{"database":"hotel","schema_only":true,
+                    "prepare":"INSERT INTO booking (room, during, guest) VALUES (7, '[1,2)', 'X')"}}""");
+        assertEquals("{14}", sql("masked", "SELECT array_agg(doubled) FROM rooms"));
+    }
+
+    @Test
+    void givenASourceOn17_whenItIsImportedInto18_thenTheSchemasOfBothVersionsDoNotDiffer() throws Exception {
+        String schema = """
+                CREATE TABLE parent (id int PRIMARY KEY, note text); CREATE TABLE child (id int) INHERITS (parent);
+                ALTER TABLE child ALTER note SET NOT NULL;
+                CREATE UNLOGGED TABLE event (day int NOT NULL) PARTITION BY LIST (day);
+                CREATE TABLE event_1 PARTITION OF event FOR VALUES IN (1); INSERT INTO event VALUES (1)""";
+        SourceServer source = SourceServer.shared(17);
+        source.createDatabase("older", "");
+        source.execute("older", schema);
+        create("{\"name\":\"older\"}");
+        sql("older", schema);
+
+        client("db", "import", "demo/newer", "--from", source.dsn("older"), "--postgres", "18");
+
+        assertCopied(source, "older", "newer");
+        for (String database : List.of("older", "newer")) {
+            sql(
+                    database,
+                    "ALTER TABLE parent RENAME TO base; CREATE TABLE event_2 PARTITION OF event FOR VALUES IN (2)");
+        }
+        client("db", "diff", "demo/newer", "--against", "older", "--exit-code");
+    }
+
+    private static void assertCopied(SourceServer source, String original, String database) throws Exception {
+        assertEquals(18, describe(database).path("postgres_version").asInt());
+        try (Connection old = source.connect(original);
+                Connection copy = new Cli(dev).connect(database)) {
+            assertEquals(Checksums.of(old), Checksums.of(copy));
+            Checksums.assertSameSchema(old, copy);
+        }
+    }
+
+    private static void client(String... words) throws IOException, InterruptedException {
+        new Cli(dev).run(environment, words).good();
     }
 
     private static void move(String database, String build) {

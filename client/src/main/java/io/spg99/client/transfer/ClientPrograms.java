@@ -5,6 +5,8 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -20,8 +22,9 @@ import java.util.stream.Stream;
 /** The {@code pg_dump}, {@code pg_restore} and {@code psql} of one PostgreSQL version on this machine. */
 public final class ClientPrograms {
 
-    /** The major version of the platform's databases. Its programs write what those understand best. */
-    public static final int PLATFORM_MAJOR = 17;
+    /** @deprecated databases run on several versions; use {@link PostgresVersions} */
+    @Deprecated
+    public static final int PLATFORM_MAJOR = PostgresVersions.BUNDLED;
 
     private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d+)");
 
@@ -40,12 +43,18 @@ public final class ClientPrograms {
         this.environment = environment;
     }
 
-    /** Returns the programs whose version is at least {@code oldestMajor}, and nearest to the platform's. */
+    /** Returns the programs whose version is at least {@code oldestMajor}, and nearest to the bundled one. */
     public static ClientPrograms find(Map<String, String> environment, int oldestMajor) {
-        int best = Math.max(oldestMajor, PLATFORM_MAJOR);
+        return find(environment, oldestMajor, PostgresVersions.BUNDLED);
+    }
+
+    /** The same, nearest to {@code preferredMajor}. */
+    static ClientPrograms find(Map<String, String> environment, int oldestMajor, int preferredMajor) {
+        int best = Math.max(oldestMajor, preferredMajor);
         List<ClientPrograms> found = new ArrayList<>();
         for (Path directory : directories(environment)) {
-            ClientPrograms programs = new ClientPrograms(directory, major(directory, environment), environment);
+            ClientPrograms programs =
+                    new ClientPrograms(directory, major(directory, "pg_dump", environment), environment);
             if (programs.major == best) {
                 return programs;
             }
@@ -61,7 +70,7 @@ public final class ClientPrograms {
     /** Returns the programs of this version and no other. */
     public static ClientPrograms exactly(Map<String, String> environment, int major) {
         return directories(environment).stream()
-                .filter(directory -> major(directory, environment) == major)
+                .filter(directory -> major(directory, "pg_dump", environment) == major)
                 .findFirst()
                 .map(directory -> new ClientPrograms(directory, major, environment))
                 .orElseThrow(() -> new TransferFailure(
@@ -76,8 +85,26 @@ public final class ClientPrograms {
                         .formatted(
                                 oldestMajor,
                                 newest == 0 ? "none" : "only " + newest,
-                                "spg99 postgres add"
-                                        + (oldestMajor > PLATFORM_MAJOR ? " --version " + oldestMajor : "")));
+                                PostgresVersions.addCommand(oldestMajor)));
+    }
+
+    /** Returns the programs that dump this server, preferably those of its own version. */
+    public static ClientPrograms forServer(Map<String, String> environment, Endpoint server) {
+        try (Connection connection = server.connect()) {
+            return find(environment, connection.getMetaData().getDatabaseMajorVersion());
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot read the version of " + server, e);
+        }
+    }
+
+    /** Returns one program of at least this version. The user's PATH comes first. */
+    public static Optional<Path> locate(Map<String, String> environment, String program, int oldestMajor) {
+        return Stream.concat(paths(environment, "PATH"), directories(environment).stream())
+                .distinct()
+                .filter(directory -> Files.isExecutable(directory.resolve(program))
+                        && major(directory, program, environment) >= oldestMajor)
+                .map(directory -> directory.resolve(program))
+                .findFirst();
     }
 
     private static List<Path> directories(Map<String, String> environment) {
@@ -112,11 +139,11 @@ public final class ClientPrograms {
     }
 
     /** Returns 0 for a program that does not run. */
-    private static int major(Path directory, Map<String, String> environment) {
+    private static int major(Path directory, String program, Map<String, String> environment) {
         try {
             Matcher version = VERSION.matcher(new ClientPrograms(directory, 0, environment)
                     .read(
-                            "pg_dump",
+                            program,
                             List.of("--version"),
                             out -> new String(out.readNBytes(1000), StandardCharsets.UTF_8)));
             return version.find() ? Integer.parseInt(version.group(1)) : 0;

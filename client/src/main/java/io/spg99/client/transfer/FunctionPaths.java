@@ -34,7 +34,7 @@ public final class FunctionPaths {
                 AND (%s OR EXISTS (SELECT FROM pg_operator WHERE oid >= 16384 AND strpos(prosrc, oprname) > 0
                     AND provolatile = 'i'))""".formatted(NAMES_AN_OBJECT);
 
-    /** PostgreSQL 17 hides the session's path whenever it builds or analyzes an index, or refreshes a view. */
+    /** From 17 on, PostgreSQL hides the session's path whenever it builds or analyzes an index, or refreshes a view. */
     private static final String LENT = """
             WITH RECURSIVE maintained (oid) AS (
                 SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_proc'::regclass AND refobjid >= 16384
@@ -79,7 +79,7 @@ public final class FunctionPaths {
         }
         Sql.inTransaction(target, statements);
         if (!keeping.isEmpty()) {
-            progress.say("These functions have got the database's search_path as their own, because PostgreSQL 17"
+            progress.say("These functions have got the database's search_path as their own, because PostgreSQL now"
                     + " runs them for indexes and materialized views without it: " + Finding.some(keeping) + ".");
         }
     }

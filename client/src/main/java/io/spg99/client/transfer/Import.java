@@ -25,12 +25,18 @@ public final class Import {
 
     /** Changes nothing. Returns the most serious findings first. */
     public static List<Finding> check(Source source) {
-        return check(source, source.locale().orElse(SortOrder.CODE_POINTS));
+        return check(source, Optional.empty(), PostgresVersions.BUNDLED);
     }
 
     /** The same, for a new database with this setting {@code locale}. */
     public static List<Finding> check(Source source, String locale) {
-        return sorted(source.check(TargetFacts.assumed(locale)));
+        return check(source, Optional.of(locale), PostgresVersions.BUNDLED);
+    }
+
+    /** The same, on this major version. Without a locale, the database gets that of the source. */
+    public static List<Finding> check(Source source, Optional<String> locale, int major) {
+        return sorted(
+                source.check(TargetFacts.assumed(locale.or(source::locale).orElse(SortOrder.CODE_POINTS), major)));
     }
 
     /** Returns a blocker if an import must not create a database of the platform's name. */
@@ -47,7 +53,8 @@ public final class Import {
     public static Result run(Source source, Platform platform, ImportOptions options, Progress progress) {
         requirePossible(source, platform, progress);
         source.prepare(progress);
-        try (Target target = Target.create(platform, source.description(), source.locale(), progress)) {
+        try (Target target =
+                Target.create(platform, source.description(), source.locale(), source.version(), progress)) {
             try {
                 Result result = copy(source, target, options, progress);
                 source.finish(target);
@@ -66,7 +73,7 @@ public final class Import {
     /** Fails if the name is taken or the source has a blocker. It changes nothing. */
     public static void requirePossible(Source source, Platform platform, Progress progress) {
         platform.find().ifPresent(existing -> Target.requireReplaceable(platform, existing));
-        List<Finding> findings = check(source);
+        List<Finding> findings = check(source, Optional.empty(), platform.versionFor(source.version()));
         if (findings.stream().anyMatch(Finding::blocks)) {
             show(findings, progress);
         }

@@ -24,6 +24,20 @@ public interface Platform {
         return create(source);
     }
 
+    /** The same, on the major version that {@link #versionFor} returns. */
+    default String create(String source, Optional<String> locale, Optional<Integer> sourceVersion) {
+        return create(source, locale);
+    }
+
+    /**
+     * Returns the major version of the new database.
+     *
+     * @throws TransferFailure if the user has chosen one that the platform lacks
+     */
+    default int versionFor(Optional<Integer> sourceVersion) {
+        return PostgresVersions.BUNDLED;
+    }
+
     /** Deletes the database, and waits until it is gone. */
     void delete();
 

@@ -19,7 +19,7 @@ record RoleMapping(Connection connection, String owner) {
                        CASE WHEN d.defaclnamespace <> 0 THEN 'IN SCHEMA ' || d.defaclnamespace::regnamespace END,
                        CASE WHEN step.grants THEN 'GRANT' ELSE 'REVOKE' END, change.privilege_type,
                        CASE d.defaclobjtype WHEN 'r' THEN 'TABLES' WHEN 'S' THEN 'SEQUENCES' WHEN 'f' THEN 'FUNCTIONS'
-                           WHEN 'T' THEN 'TYPES' WHEN 'n' THEN 'SCHEMAS' END,
+                           WHEN 'T' THEN 'TYPES' WHEN 'n' THEN 'SCHEMAS' WHEN 'L' THEN 'LARGE OBJECTS' END,
                        CASE WHEN step.grants THEN 'TO' ELSE 'FROM' END,
                        CASE WHEN change.grantee = 0 THEN 'PUBLIC' ELSE change.grantee::regrole::text END,
                        CASE WHEN step.grants AND change.is_grantable THEN 'WITH GRANT OPTION' END)

@@ -14,9 +14,6 @@ public final class ServerSource implements Source {
 
     private static final int TRANSACTION_POOLER_OF_SUPABASE = 6543;
 
-    /** The first version of pg_dump that has --exclude-extension. */
-    private static final int EXCLUDES_EXTENSIONS = 17;
-
     private final Endpoint endpoint;
     private final ImportOptions options;
     private final Map<String, String> environment;
@@ -24,6 +21,7 @@ public final class ServerSource implements Source {
     private final RolesAndSettings outsideDump;
     private final Roles roles;
     private final List<Table> tables;
+    private final List<String> unloggedParents;
     private final SourceCheck check;
     private final boolean hasColumnVersions;
     private final List<Finding> findings = new ArrayList<>();
@@ -42,10 +40,11 @@ public final class ServerSource implements Source {
         this.environment = environment;
         try (Connection connection = endpoint.connect()) {
             major = connection.getMetaData().getDatabaseMajorVersion();
-            if (major < SourceCheck.OLDEST_MAJOR || major > SourceCheck.NEWEST_MAJOR) {
+            if (major < PostgresVersions.OLDEST_SOURCE || major > PostgresVersions.NEWEST_SOURCE) {
                 throw new TransferFailure("%s runs PostgreSQL %d, and an import reads versions %d to %d"
-                        .formatted(endpoint, major, SourceCheck.OLDEST_MAJOR, SourceCheck.NEWEST_MAJOR));
+                        .formatted(endpoint, major, PostgresVersions.OLDEST_SOURCE, PostgresVersions.NEWEST_SOURCE));
             }
+            unloggedParents = SourceCheck.relations(connection, options, "c.relkind = 'p' AND c.relpersistence = 'u'");
             try {
                 programs = programs();
             } catch (TransferFailure e) {
@@ -79,7 +78,12 @@ public final class ServerSource implements Source {
                 ? programs
                 : ClientPrograms.find(
                         environment,
-                        options.excludedExtensions().isEmpty() ? major : Math.max(major, EXCLUDES_EXTENSIONS));
+                        options.excludedExtensions().isEmpty()
+                                ? major
+                                : Math.max(major, PostgresVersions.EXCLUDES_EXTENSIONS),
+                        unloggedParents.isEmpty()
+                                ? PostgresVersions.BUNDLED
+                                : PostgresVersions.REFUSES_UNLOGGED_PARENTS);
     }
 
     public Endpoint endpoint() {
@@ -127,7 +131,21 @@ public final class ServerSource implements Source {
         all.addAll(outsideDump.money().findings(check.moneyColumns(), facts, followed));
         all.addAll(outsideDump.settings().findings(roles, facts));
         all.addAll(findings);
+        int refusing = PostgresVersions.REFUSES_UNLOGGED_PARENTS;
+        if (facts.major() >= refusing && programs != null && programs.major() < refusing) {
+            all.addAll(Finding.about(
+                    unloggedParents,
+                    Finding.Severity.BLOCKER,
+                    "program",
+                    "The import needs pg_dump %d for these unlogged partitioned tables".formatted(refusing),
+                    "'%s' on this machine installs it.".formatted(PostgresVersions.addCommand(refusing))));
+        }
         return all;
+    }
+
+    @Override
+    public Optional<Integer> version() {
+        return Optional.of(major);
     }
 
     @Override

@@ -17,6 +17,11 @@ public interface Source extends AutoCloseable {
         return Optional.empty();
     }
 
+    /** Returns the major version of the source's server, if it is known. */
+    default Optional<Integer> version() {
+        return Optional.empty();
+    }
+
     /** Starts the work that needs no target, and returns at once. */
     default void prepare(Progress progress) {}
 

@@ -12,9 +12,6 @@ import java.util.List;
 /** Reads a source's catalogs, and finds what will not carry over. */
 final class SourceCheck {
 
-    static final int OLDEST_MAJOR = 12;
-    static final int NEWEST_MAJOR = 18;
-
     /** Objects from the first user OID on, with their schema, that the owner cannot create. */
     private static final String NEEDING_SUPERUSER = """
             SELECT pg_describe_object(o.class, o.oid, 0) FROM (
@@ -129,6 +126,10 @@ final class SourceCheck {
     private final Connection source;
     private final ImportOptions options;
     private final List<Finding> findings = new ArrayList<>();
+
+    /** These apply only if the new database is on 17. */
+    private final List<Finding> newerFeatures = new ArrayList<>();
+
     private final List<String> extensions;
     private final List<String> collations;
     private final String locale;
@@ -165,6 +166,9 @@ final class SourceCheck {
             all.addAll(target.otherLibrary(locale, rangesOfText));
         }
         all.addAll(findings);
+        if (target.major() < PostgresVersions.HAS_VIRTUAL_COLUMNS) {
+            all.addAll(newerFeatures);
+        }
         return all;
     }
 
@@ -182,6 +186,11 @@ final class SourceCheck {
     }
 
     private List<String> relations(String condition) throws SQLException {
+        return relations(source, options, condition);
+    }
+
+    /** Returns the names of the copied relations {@code c} that meet a condition. */
+    static List<String> relations(Connection source, ImportOptions options, String condition) throws SQLException {
         return Sql.strings(
                 source, """
             SELECT c.oid::regclass::text FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -223,19 +232,20 @@ final class SourceCheck {
                 "object",
                 "Only a superuser can create these objects",
                 "Drop or rewrite them at the source, or leave their schema out with --exclude-schema."));
-        if (source.getMetaData().getDatabaseMajorVersion() > ClientPrograms.PLATFORM_MAJOR) {
-            findings.addAll(Finding.about(
+        int major = source.getMetaData().getDatabaseMajorVersion();
+        if (major >= PostgresVersions.HAS_VIRTUAL_COLUMNS) {
+            newerFeatures.addAll(Finding.about(
                     inCopiedSchemas(NEWER_FEATURES),
                     BLOCKER,
                     "version",
-                    "Databases here run PostgreSQL 17, which lacks what these tables use",
-                    "Change them at the source."));
-            findings.addAll(Finding.about(
+                    "The new database would run PostgreSQL 17, which lacks what these tables use",
+                    PostgresVersions.howToImportInto(major) + " Or change them at the source."));
+            newerFeatures.addAll(Finding.about(
                     Sql.strings(source, "SELECT defaclrole::regrole FROM pg_default_acl WHERE defaclobjtype = 'L'"),
                     BLOCKER,
                     "version",
                     "PostgreSQL 17 has no default privileges for large objects, which these roles have",
-                    "Revoke them at the source."));
+                    PostgresVersions.howToImportInto(major) + " Or revoke them at the source."));
         }
         findings.addAll(Finding.about(
                 relations("""

@@ -47,6 +47,12 @@ public final class Target implements AutoCloseable {
 
     /** The same, with the source's locale. */
     public static Target create(Platform platform, String source, Optional<String> locale, Progress progress) {
+        return create(platform, source, locale, Optional.empty(), progress);
+    }
+
+    /** The same, with the source's major version too. */
+    public static Target create(
+            Platform platform, String source, Optional<String> locale, Optional<Integer> version, Progress progress) {
         Optional<Platform.Database> existing = platform.find();
         if (existing.isPresent()) {
             requireReplaceable(platform, existing.get());
@@ -56,7 +62,7 @@ public final class Target implements AutoCloseable {
             }
             platform.delete();
         }
-        Target target = new Target(platform, platform.create(source, locale), RUNNING, true);
+        Target target = new Target(platform, platform.create(source, locale, version), RUNNING, true);
         Thread.ofPlatform().daemon().name("heartbeat").start(target::beat);
         return target;
     }

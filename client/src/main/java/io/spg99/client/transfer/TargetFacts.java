@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** The extensions, the collations and the locale that a new database has. */
+/** The version, the extensions, the collations and the locale that a new database has. */
 public final class TargetFacts {
 
     /** They only connect a database to its provider's platform, and no import copies them. */
@@ -31,7 +31,8 @@ public final class TargetFacts {
     /** They reach the server's files or processes, or must be preloaded. */
     private static final Set<String> NEVER = words("""
             adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_cron pg_net pgaudit
-            pglogical pgsodium supabase_vault pg_graphql timescaledb citus aws_commons aws_s3 aws_lambda""");
+            pglogical pgsodium supabase_vault pg_graphql timescaledb citus aws_commons aws_s3 aws_lambda
+            pg_logicalinspect""");
 
     private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
 
@@ -44,13 +45,16 @@ public final class TargetFacts {
     private final Predicate<String> collations;
     private final Predicate<String> systemLocales;
     private final String locale;
+    private final int major;
 
     private TargetFacts(
             boolean known,
             Set<String> extensions,
             Predicate<String> collations,
             Predicate<String> systemLocales,
-            String locale) {
+            String locale,
+            int major) {
+        this.major = major;
         this.systemLocales = systemLocales;
         this.known = known;
         this.extensions = extensions;
@@ -65,12 +69,20 @@ public final class TargetFacts {
 
     /** The same, for a database with this setting {@code locale}. */
     public static TargetFacts assumed(String locale) {
+        return assumed(locale, PostgresVersions.BUNDLED);
+    }
+
+    /** The same, on this major version. */
+    public static TargetFacts assumed(String locale, int major) {
         return new TargetFacts(
                 false,
                 CONTRIB,
-                name -> COLLATIONS.contains(name) || name.endsWith("-x-icu"),
+                name -> COLLATIONS.contains(name)
+                        || name.endsWith("-x-icu")
+                        || (name.equals("pg_unicode_fast") && major >= PostgresVersions.HAS_UNICODE_FAST),
                 name -> name.matches("C(\\..*)?|POSIX"),
-                locale);
+                locale,
+                major);
     }
 
     /** The connection must stay open while the facts are used. */
@@ -85,7 +97,8 @@ public final class TargetFacts {
                 name -> hasLocale(target, name),
                 Sql.text(
                         target,
-                        "SELECT coalesce(datlocale, 'C.UTF-8') FROM pg_database WHERE datname = current_database()"));
+                        "SELECT coalesce(datlocale, 'C.UTF-8') FROM pg_database WHERE datname = current_database()"),
+                target.getMetaData().getDatabaseMajorVersion());
     }
 
     private static boolean hasLocale(Connection target, String name) {
@@ -95,6 +108,10 @@ public final class TargetFacts {
         } catch (SQLException e) {
             return false;
         }
+    }
+
+    public int major() {
+        return major;
     }
 
     /** Whether these are the facts of a database that exists. */
@@ -125,10 +142,12 @@ public final class TargetFacts {
         findings.addAll(Finding.about(
                 only(missing, NEVER::contains), BLOCKER, "extension", "These extensions do not work here", LEAVE_OUT));
         findings.addAll(addable(
-                only(missing, "vector"::equals), "'spg99 postgres add' on the platform's machines installs it."));
+                only(missing, "vector"::equals),
+                "'%s' on the platform's machines installs it.".formatted(PostgresVersions.addCommand(major))));
         findings.addAll(addable(
                 only(missing, TargetFacts::isPostgis),
-                "'spg99 postgres add --postgis' on the platform's machines installs them."));
+                "'%s --postgis' on the platform's machines installs them."
+                        .formatted(PostgresVersions.addCommand(major))));
         findings.addAll(addable(
                 only(missing, name -> !NEVER.contains(name) && !name.equals("vector") && !isPostgis(name)),
                 "The operator can install them, and list them in spg99.compute.extensions. " + LEAVE_OUT));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.CommandSpec;
 /** {@code ./spg99}: the server program. It exits with 0 on success, 1 on failure, and 2 for an invalid call. */
 @Command(
         name = "spg99",
-        description = "Serverless PostgreSQL on stock PostgreSQL 17.",
+        description = "Serverless PostgreSQL on stock PostgreSQL 17 and 18.",
         mixinStandardHelpOptions = true,
         versionProvider = Version.class,
         synopsisSubcommandLabel = "COMMAND",

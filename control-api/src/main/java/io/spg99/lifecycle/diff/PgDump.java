@@ -4,6 +4,8 @@ import io.spg99.lifecycle.job.GatewayTunnel;
 import io.spg99.lifecycle.job.JobFailure;
 import io.spg99.lifecycle.job.Jobs;
 import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.Threads;
@@ -26,7 +28,7 @@ import java.util.stream.Stream;
 /** The pg_dump of this node. The bundled PostgreSQL has none. */
 public final class PgDump {
 
-    private static final int MAJOR = 17;
+    private static final Pattern NEWER_SERVER = Pattern.compile("(?m)^pg_dump: detail: server version: (\\d+)");
     private static final Pattern VERSION = Pattern.compile("\\(PostgreSQL\\) (\\d{1,3})");
     private static final Duration VERSION_LIMIT = Duration.ofSeconds(20);
     private static final int MAX_DUMP_BYTES = 16 << 20;
@@ -51,7 +53,9 @@ public final class PgDump {
     }
 
     /**
-     * Looks in the added builds, on the PATH and in the system's packages. Blocks.
+     * Looks in the added builds, on the PATH and in the system's packages. It prefers a program that reads every
+     * version, because one program must write both sides, and a moment can be on another version than its database.
+     * Blocks.
      *
      * @param home the installation that replaces the bundled one, or the empty string
      */
@@ -60,7 +64,9 @@ public final class PgDump {
                         BuildDirectories.ofThisProcess().entries().stream().map(entry -> entry.path() + "/bin"),
                         Stream.of(home).filter(set -> !set.isEmpty()).flatMap(set -> Stream.of(set + "/bin", set)),
                         Stream.of(System.getenv().getOrDefault("PATH", "").split(":")),
-                        Stream.of("/usr/lib/postgresql/" + MAJOR + "/bin", "/usr/pgsql-" + MAJOR + "/bin"))
+                        PostgresMajor.ALL.stream()
+                                .flatMap(major -> Stream.of(
+                                        "/usr/lib/postgresql/" + major + "/bin", "/usr/pgsql-" + major + "/bin")))
                 .flatMap(directories -> directories)
                 .map(Path::of)
                 .filter(Path::isAbsolute)
@@ -68,21 +74,27 @@ public final class PgDump {
     }
 
     static PgDump firstIn(List<Path> directories) {
-        return directories.stream()
-                .map(directory -> directory.resolve("pg_dump"))
-                .filter(program -> Files.isExecutable(program) && isNewEnough(program))
+        return PostgresMajor.ALL.reversed().stream()
+                .flatMap(major -> directories.stream()
+                        .map(directory -> directory.resolve("pg_dump"))
+                        .filter(program -> Files.isExecutable(program) && reads(program, major)))
                 .findFirst()
                 .map(PgDump::new)
-                .orElseThrow(() -> new JobFailure("a schema diff needs pg_dump " + MAJOR
-                        + " or newer on the server: run 'spg99 postgres add' on each control node, or install"
-                        + " PostgreSQL's client package there"));
+                .orElseThrow(() -> missing(PostgresMajor.BUNDLED.toString()));
     }
 
-    private static boolean isNewEnough(Path program) {
+    private static JobFailure missing(String major) {
+        return new JobFailure(
+                ("a schema diff needs pg_dump %s or newer on the server: run '%s' on each control node, or"
+                                + " install PostgreSQL's client package there")
+                        .formatted(major, MissingBuildException.command(major)));
+    }
+
+    private static boolean reads(Path program, PostgresMajor major) {
         try {
             Matcher version = VERSION.matcher(
                     Programs.run(List.of(program.toString(), "--version"), Map.of(), "", VERSION_LIMIT));
-            return version.find() && Integer.parseInt(version.group(1)) >= MAJOR;
+            return version.find() && Integer.parseInt(version.group(1)) >= major.number();
         } catch (IOException doesNotRun) {
             return false;
         }
@@ -108,6 +120,10 @@ public final class PgDump {
             String errors = new String(Jobs.await(messages), StandardCharsets.UTF_8);
             if (errors.contains("Query was: LOCK TABLE")) {
                 return Optional.empty();
+            }
+            Matcher newer = NEWER_SERVER.matcher(errors);
+            if (newer.find()) {
+                throw missing(newer.group(1));
             }
             throw new JobFailure("pg_dump cannot read \"%s\": %s".formatted(database, reason(errors)));
         } finally {

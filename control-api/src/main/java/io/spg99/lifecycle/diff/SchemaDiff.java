@@ -34,8 +34,8 @@ public record SchemaDiff(List<Change> changes, String text, boolean truncated) {
         List<Change> changes = new ArrayList<>();
         StringBuilder text = new StringBuilder();
         for (SchemaDump.Key key : keys) {
-            String old = before.objects().getOrDefault(key, "");
-            String now = after.objects().getOrDefault(key, "");
+            String old = before.comparable(key, after);
+            String now = after.comparable(key, before);
             if (old.equals(now)) {
                 continue;
             }

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.diff;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -12,8 +13,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The SQL of each object in a dump, without what differs between two dumps of the same schema. */
-public record SchemaDump(SortedMap<Key, String> objects) {
+/**
+ * The SQL of each object in a dump, without what differs between two dumps of the same schema.
+ *
+ * @param major of the dumped server
+ */
+public record SchemaDump(SortedMap<Key, String> objects, PostgresMajor major) {
+
+    private static final Pattern SERVER = Pattern.compile("\n-- Dumped from database version (\\d+)");
+
+    /** A literal or a quoted name is matched as a whole, so that the same words inside it stay. */
+    private static final Pattern NOT_NULL_NAME =
+            Pattern.compile("('[^']*+'|\"[^\"]*+\")|CONSTRAINT (?:\\w++|(?:\"[^\"]*+\")++) (?=NOT NULL)");
 
     private static final Pattern HEADER = Pattern.compile(
             "\n--\n-- Name: ([^\n]*); Type: ([A-Z ]{1,40}); Schema: ([^\n]{1,63}); Owner: [^\n]{0,63}\n--\n");
@@ -29,6 +40,18 @@ public record SchemaDump(SortedMap<Key, String> objects) {
         static final Comparator<Key> ORDER = Comparator.comparing((Key key) -> NAMED_BY_PHRASE.contains(key.type()))
                 .thenComparing(Key::name)
                 .thenComparing(Key::type);
+    }
+
+    public SchemaDump(SortedMap<Key, String> objects) {
+        this(objects, PostgresMajor.BUNDLED);
+    }
+
+    /** Returns the SQL of an object without what the other dump's version cannot have, or the empty string. */
+    String comparable(Key key, SchemaDump other) {
+        String sql = objects.getOrDefault(key, "");
+        return major.namesNotNull() && !other.major.namesNotNull() && key.type().endsWith("TABLE")
+                ? NOT_NULL_NAME.matcher(sql).replaceAll("$1")
+                : sql;
     }
 
     /** @param owner of the database; only other owners of objects are shown */
@@ -48,7 +71,10 @@ public record SchemaDump(SortedMap<Key, String> objects) {
         }
         SortedMap<Key, String> objects = new TreeMap<>(Key.ORDER);
         parts.forEach((key, texts) -> objects.put(key, texts.stream().sorted().collect(Collectors.joining("\n"))));
-        return new SchemaDump(objects);
+        Matcher server = SERVER.matcher(dump);
+        return new SchemaDump(
+                objects,
+                PostgresMajor.ofVersion(server.find() ? server.group(1) : "").orElse(PostgresMajor.BUNDLED));
     }
 
     private static Key key(String type, String schema, String name) {

@@ -31,7 +31,7 @@ record StatementKind(Control control, boolean mayReturnRows, boolean commitsByIt
     /** Enough for {@code ROLLBACK TRANSACTION TO SAVEPOINT name}. */
     private static final int TOKENS = 8;
 
-    /** The first tokens of all statements of PostgreSQL 17 that send data without a RETURNING clause. */
+    /** The first tokens of all statements of PostgreSQL 17 and 18 that send data without a RETURNING clause. */
     private static final Set<String> QUERIES =
             Set.of("(", "select", "with", "values", "table", "show", "explain", "fetch", "execute", "call", "copy");
 

@@ -36,8 +36,8 @@ record TableParts(OwnerSession source, OwnerSession target, TableName copy, Omis
               FROM pg_attribute WHERE attrelid = t.oid AND attidentity <> '' AND relispartition
               UNION ALL
               SELECT 'constraint', conname, format('ALTER TABLE %%s ADD %%s%%s', copy,
-                CASE contype WHEN 'c' THEN format('CONSTRAINT %%I ', conname) END, pg_get_constraintdef(c.oid)), %s AND %s
-              FROM pg_constraint c WHERE conrelid = t.oid AND contype IN ('c', 'p', 'u', 'x')
+                CASE WHEN contype IN ('c', 'n') THEN format('CONSTRAINT %%I ', conname) END, pg_get_constraintdef(c.oid)), %s AND %s
+              FROM pg_constraint c WHERE conrelid = t.oid AND (contype IN ('c', 'p', 'u', 'x') OR contype = 'n' AND NOT convalidated)
               UNION ALL
               SELECT 'index', i.relname, format('%%s ON %%s %%s', verb, copy, substr(pg_get_indexdef(i.oid),
                 1 + length(format('%%s %%I ON %%s%%s ', verb, i.relname, CASE i.relkind WHEN 'I' THEN 'ONLY ' END,

@@ -78,6 +78,22 @@ class SchemaDiffTest {
     }
 
     @Test
+    void givenNamesOfNotNull_thenTheyDifferOnlyIfBothVersionsHaveThem() {
+        String plain = "a text DEFAULT 'CONSTRAINT x NOT NULL' NOT NULL";
+        String named = plain.replace("' NOT", "' CONSTRAINT \"it's\" NOT");
+
+        assertEquals("", SchemaDiff.between(table(17, plain), table(18, named)).text());
+        assertEquals("", SchemaDiff.between(table(18, named), table(17, plain)).text());
+        assertEquals(
+                1,
+                SchemaDiff.between(table(18, plain), table(18, named)).changes().size());
+    }
+
+    private static SchemaDump table(int major, String sql) {
+        return dump(0, List.of("-- Dumped from database version " + major + ".1\n\n", entry("TABLE", "t", sql)));
+    }
+
+    @Test
     void givenOnlyAnOldPgDump_whenOneIsNeeded_thenTheMessageNamesTheCommand(@TempDir Path directory)
             throws IOException {
         Path old = Files.writeString(directory.resolve("pg_dump"), "#!/bin/sh\necho 'pg_dump (PostgreSQL) 15.4'\n");

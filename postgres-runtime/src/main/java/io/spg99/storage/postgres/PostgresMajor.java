@@ -97,6 +97,16 @@ public enum PostgresMajor {
         return nonceOffset;
     }
 
+    /** Whether a column's NOT NULL is a constraint with a name. */
+    public boolean namesNotNull() {
+        return this != V17;
+    }
+
+    /** Returns how VACUUM must name a table to leave out the tables that inherit from it. */
+    public String withoutChildren(String table) {
+        return this == V17 ? table : "ONLY " + table;
+    }
+
     /** Layers have checksums of their own, and those of PostgreSQL would add hint bits to the WAL. */
     public List<String> initdbOptions() {
         return switch (this) {

@@ -4,9 +4,9 @@ import static io.spg99.client.transfer.Finding.Severity.BLOCKER;
 import static io.spg99.client.transfer.Finding.Severity.NOTE;
 import static io.spg99.client.transfer.Finding.Severity.WARNING;
 
-import io.spg99.client.transfer.ClientPrograms;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Roles;
 import io.spg99.client.transfer.StoredSettings;
 import io.spg99.client.transfer.StoredSettings.Setting;
@@ -150,6 +150,10 @@ final class Contents {
         return stopsPgRestore;
     }
 
+    Optional<Integer> serverVersion() {
+        return script.serverVersion();
+    }
+
     List<Finding> findings(TargetFacts target) {
         List<Finding> findings =
                 new ArrayList<>(check.findings(target, options, script.text().encoding()));
@@ -163,6 +167,14 @@ final class Contents {
             findings.addAll(missing.findings(schemas.runsCode()));
         }
         findings.addAll(money.findings(database.moneyLocale(), target));
+        serverVersion()
+                .filter(major -> major > target.major())
+                .ifPresent(major -> findings.add(new Finding(
+                        WARNING,
+                        "version",
+                        "The dump is from PostgreSQL %d, and the import fails if it uses what version %d lacks."
+                                .formatted(major, target.major()),
+                        major <= PostgresVersions.NEWEST_SOURCE ? PostgresVersions.howToImportInto(major) : "")));
         findings.addAll(Finding.about(
                 namedRoles.stream()
                         .filter(role -> roles.isKept(role) && !definedRoles.contains(role))
@@ -231,13 +243,5 @@ final class Contents {
                     "The file is in UTF-16. Windows PowerShell's > writes that, and it garbles letters outside ASCII.",
                     "Check such letters, or make the dump with pg_dump -f FILE."));
         }
-        script.serverVersion()
-                .filter(major -> major > ClientPrograms.PLATFORM_MAJOR)
-                .ifPresent(major -> findings.add(new Finding(
-                        WARNING,
-                        "version",
-                        "The dump is from PostgreSQL %d, and the import fails if it uses what version %d lacks."
-                                .formatted(major, ClientPrograms.PLATFORM_MAJOR),
-                        "--check with the server's DSN names the tables that do.")));
     }
 }

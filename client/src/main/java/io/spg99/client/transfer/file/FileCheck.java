@@ -141,7 +141,7 @@ final class FileCheck {
                 withOids,
                 BLOCKER,
                 "object",
-                "PostgreSQL 17 cannot create these tables WITH OIDS",
+                "PostgreSQL can no longer create these tables WITH OIDS",
                 "Remove that clause."));
         findings.addAll(Finding.about(
                 superusers,

@@ -58,6 +58,11 @@ public final class FileSource implements Source {
     }
 
     @Override
+    public Optional<Integer> version() {
+        return contents().serverVersion();
+    }
+
+    @Override
     public Optional<String> locale() {
         return contents().check().locale().flatMap(Findings::locale);
     }

@@ -137,6 +137,7 @@ enum Treatment {
     /** Whether pg_restore would fail at this statement, which the loader leaves out or changes. */
     static boolean stopsPgRestore(Statement statement) {
         return createsPublicSchema(statement)
+                || (statement.startsWith("CREATE UNLOGGED TABLE") && statement.contains("PARTITION BY"))
                 || definesPlpgsql(statement)
                 || columnOptions(statement).contains("pg_attver=");
     }

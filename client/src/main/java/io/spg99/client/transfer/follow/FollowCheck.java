@@ -6,6 +6,7 @@ import static io.spg99.client.transfer.Finding.Severity.WARNING;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
+import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
@@ -31,8 +32,6 @@ final class FollowCheck {
 
     /** The temporary slot and the lasting one exist together for a moment. */
     private static final int SLOTS_NEEDED = 2;
-
-    private static final int REFUSES_GENERATED_IDENTITY = 18;
 
     private final Connection connection;
     private final Endpoint source;
@@ -159,7 +158,7 @@ final class FollowCheck {
                 "These tables have no primary key and a column that cannot be compared, such as json, so an update or a"
                         + " delete in them ends the following",
                 "Add a primary key, unless rows are only inserted.");
-        if (connection.getMetaData().getDatabaseMajorVersion() >= REFUSES_GENERATED_IDENTITY) {
+        if (connection.getMetaData().getDatabaseMajorVersion() >= PostgresVersions.REFUSES_GENERATED_IDENTITY) {
             about(
                     PUBLISHED + " AND EXISTS (" + COLUMN + " AND attgenerated <> '' AND (c.relreplident = 'f' OR EXISTS"
                             + " (SELECT FROM pg_index i WHERE " + IDENTITY + " AND attnum = ANY (i.indkey))))",

@@ -51,6 +51,11 @@ public final class LiveSource implements Source {
     }
 
     @Override
+    public Optional<Integer> version() {
+        return server.version();
+    }
+
+    @Override
     public Optional<String> locale() {
         return server.locale();
     }
@@ -64,7 +69,7 @@ public final class LiveSource implements Source {
     public Import.Result begin(Platform platform, Progress progress) {
         Import.requirePossible(this, platform, progress);
         Optional<SourceObjects> replaced = platform.find().map(database -> SourceObjects.of(database.id()));
-        try (Target target = Target.create(platform, description(), locale(), progress)) {
+        try (Target target = Target.create(platform, description(), locale(), version(), progress)) {
             SourceObjects objects = SourceObjects.of(target.id());
             try {
                 probe(target, objects);

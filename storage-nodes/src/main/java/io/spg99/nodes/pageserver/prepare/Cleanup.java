@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver.prepare;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
@@ -39,13 +40,18 @@ final class Cleanup {
         database.execute(
                 "DELETE FROM pg_statistic; DELETE FROM pg_statistic_ext_data; SELECT pg_stat_force_next_flush()");
         List<String> views = database.column(VIEWS);
+        PostgresMajor major = PostgresMajor.ofVersion(
+                        database.column("SHOW server_version").getFirst())
+                .orElseThrow();
         database.maintain(session -> {
             for (String view : views) {
                 session.execute(
                         "REFRESH MATERIALIZED VIEW " + view + " WITH NO DATA", "emptying " + view + " has failed");
             }
             for (String table : database.column(TO_REWRITE)) {
-                session.execute("VACUUM (FULL, SKIP_DATABASE_STATS) " + table, "rewriting " + table + " has failed");
+                session.execute(
+                        "VACUUM (FULL, SKIP_DATABASE_STATS) " + major.withoutChildren(table),
+                        "rewriting " + table + " has failed");
             }
             // EXPLAIN ANALYZE counts dead index entries, so it would reveal what the parent has deleted earlier.
             session.execute("VACUUM (INDEX_CLEANUP ON)", "VACUUM has failed");

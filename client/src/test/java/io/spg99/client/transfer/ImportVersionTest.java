@@ -1,0 +1,20 @@
+package io.spg99.client.transfer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ImportVersionTest {
+
+    @Test
+    void givenASource_thenItKeepsItsVersionOnlyIfThatIsNewerThanTheDefaultAndInstalled() {
+        Set<Integer> both = Set.of(17, 18);
+
+        assertEquals(18, new PostgresVersions(17, both).forSource(Optional.of(18)));
+        assertEquals(17, new PostgresVersions(17, both).forSource(Optional.empty()));
+        assertEquals(18, new PostgresVersions(18, both).forSource(Optional.of(17)));
+        assertEquals(17, PostgresVersions.ONLY_BUNDLED.forSource(Optional.of(18)));
+    }
+}

@@ -88,13 +88,13 @@ function settingOf({ type, checked, value }) {
   return type === 'checkbox' ? checked : value || null;
 }
 
-/** Shows the version of PostgreSQL, and offers a higher one. @param {Database} database */
-function versionView(database) {
-  const version = database.postgres_version ?? null;
+/** Offers a higher version of PostgreSQL. @param {Database} database */
+function upgradeView(database) {
+  const version = database.postgres_version;
   const upgrade = () => attempt(async () => (await import('./upgrading.js')).askToUpgrade(database, newestVersion));
   return version && version < newestVersion && may('can_scale') && may('can_delete')
-    ? html`${version} <button class="quiet small" ?disabled=${database.restoring} @click=${upgrade}>${t('upgrade_to', { version: newestVersion })}</button>`
-    : version;
+    ? html`<p><button class="quiet small" ?disabled=${database.restoring} @click=${upgrade}>${t('upgrade_to', { version: newestVersion })}</button></p>`
+    : nothing;
 }
 
 export class DatabasePage {
@@ -508,7 +508,7 @@ export class DatabasePage {
     /** @type {[string, unknown][]} */
     const facts = [
       ['created', moment(database.created_at)],
-      ['postgres_version', versionView(database)],
+      ['postgres_version', database.postgres_version ?? null],
       ['postgres_build', database.postgres_build ?? null],
       ['safekeeper_group', database.safekeeper_group ?? null],
       ['generation', database.generation],
@@ -525,6 +525,7 @@ export class DatabasePage {
       <dl class="facts">
         ${facts.filter(([, value]) => value !== null).map(([name, value]) => html`<dt>${t(name)}</dt><dd>${value}</dd>`)}
       </dl>
+      ${upgradeView(database)}
     </section>`;
   }
 

@@ -99,7 +99,15 @@ record ReadTools(JsonApi api, Scripts scripts) {
                             "database",
                             item.path("tenant").asText() + "/"
                                     + item.path("name").asText())
-                    .setAll(JsonApi.pick(item, "state", "size", "storage_bytes", "parent", "expires_at", "last_error"));
+                    .setAll(JsonApi.pick(
+                            item,
+                            "state",
+                            "size",
+                            "postgres_version",
+                            "storage_bytes",
+                            "parent",
+                            "expires_at",
+                            "last_error"));
         }
         return answer;
     }

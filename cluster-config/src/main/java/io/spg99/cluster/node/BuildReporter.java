@@ -6,13 +6,11 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
@@ -78,24 +76,17 @@ final class BuildReporter {
             // Beside an installed build, the bundled one is not unpacked before a database needs it.
             boolean packed =
                     name.equals(PostgresBuilds.BUNDLED) && installed.standard().isInstalled();
-            builds.add(packed ? new NodeBuilds.Build(name, Set.of(), Set.of()) : read(name, installed.named(name)));
+            builds.add(packed ? new NodeBuilds.Build(name, Set.of(), List.of()) : read(name, installed.named(name)));
         }
         return builds;
     }
 
     private static NodeBuilds.Build read(String name, PostgresBinaries build) throws IOException {
-        return new NodeBuilds.Build(
-                name,
-                files(build.extensions(), ".control"),
-                files(Objects.requireNonNull(build.program("postgres").getParent()), ""));
-    }
-
-    /** Returns the names that have this suffix, without it. */
-    private static Set<String> files(Path directory, String suffix) throws IOException {
-        return FileTree.children(directory).stream()
+        Set<String> extensions = FileTree.children(build.extensions()).stream()
                 .map(file -> file.getFileName().toString())
-                .filter(name -> name.endsWith(suffix))
-                .map(name -> name.substring(0, name.length() - suffix.length()))
+                .filter(file -> file.endsWith(".control"))
+                .map(file -> file.substring(0, file.lastIndexOf('.')))
                 .collect(Collectors.toSet());
+        return new NodeBuilds.Build(name, extensions, build.missingUpgradePrograms());
     }
 }

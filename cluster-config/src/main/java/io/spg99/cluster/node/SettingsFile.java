@@ -162,7 +162,7 @@ public final class SettingsFile {
         try {
             PostgresVersions.defaultIn(settings.withFallback(defaults));
         } catch (IllegalArgumentException e) {
-            throw new UserError(file + ": " + e.getMessage());
+            throw wrong(file, settings, PostgresVersions.SETTING, PostgresVersions.RULE);
         }
         return settings;
     }

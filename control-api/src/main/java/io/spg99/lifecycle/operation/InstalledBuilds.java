@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.operation;
 
 import io.spg99.storage.postgres.MissingBuildException;
+import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,10 +10,6 @@ import java.util.stream.Stream;
 
 /** The builds of the nodes that have answered. A database can be placed on any of them, so all must have its build. */
 public record InstalledBuilds(List<NodeBuilds> nodes) {
-
-    /** An upgrade runs these programs of the new version, which a package of only the server may lack. */
-    private static final List<String> UPGRADE_PROGRAMS = List.of(
-            "pg_upgrade", "pg_controldata", "pg_dump", "pg_dumpall", "pg_resetwal", "pg_restore", "psql", "vacuumdb");
 
     /** Returns the versions that a new database can have. */
     public List<PostgresMajor> versions() {
@@ -52,15 +49,15 @@ public record InstalledBuilds(List<NodeBuilds> nodes) {
     List<String> missingPrograms(PostgresMajor from, Optional<String> build) {
         List<String> reasons = new ArrayList<>();
         for (NodeBuilds node : pageservers()) {
-            if (node.of(from).noneMatch(old -> old.programs().contains("pg_controldata"))) {
+            if (node.of(from)
+                    .noneMatch(old -> !old.name().equals(PostgresBuilds.BUNDLED)
+                            && old.missingPrograms().isEmpty())) {
                 reasons.add(
-                        "an upgrade needs pg_controldata of PostgreSQL %s on %s, and the bundled build has none: the operator must run '%s' there"
+                        "an upgrade needs programs of PostgreSQL %s that %s lacks, such as pg_controldata: the operator must run '%s' there"
                                 .formatted(from, node.node(), MissingBuildException.command(from.toString())));
             }
             build.flatMap(node::named)
-                    .map(target -> UPGRADE_PROGRAMS.stream()
-                            .filter(name -> !target.programs().contains(name))
-                            .toList())
+                    .map(NodeBuilds.Build::missingPrograms)
                     .filter(missing -> !missing.isEmpty())
                     .ifPresent(missing -> reasons.add(
                             "the build %s on %s lacks programs that an upgrade needs (%s): the operator must install them"

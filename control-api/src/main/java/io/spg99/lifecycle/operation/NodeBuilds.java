@@ -11,9 +11,9 @@ public record NodeBuilds(String node, boolean pageserver, List<Build> builds) {
 
     /**
      * @param extensions empty if they are not known
-     * @param programs the names of the files beside {@code postgres}
+     * @param missingPrograms those that an upgrade needs, and that the build lacks
      */
-    public record Build(String name, Set<String> extensions, Set<String> programs) {}
+    public record Build(String name, Set<String> extensions, List<String> missingPrograms) {}
 
     Stream<Build> of(PostgresMajor version) {
         return builds.stream()

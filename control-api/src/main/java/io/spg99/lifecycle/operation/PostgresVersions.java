@@ -16,6 +16,9 @@ public record PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage
 
     public static final String SETTING = "spg99.lifecycle.default-postgres-version";
 
+    /** Follows the name of the setting. */
+    public static final String RULE = "(or SPG99_DEFAULT_POSTGRES_VERSION) must be " + PostgresMajor.alternatives();
+
     static final PostgresVersions ONLY_BUNDLED = new PostgresVersions(
             PostgresMajor.BUNDLED, () -> CompletableFuture.completedStage(new InstalledBuilds(List.of())));
 
@@ -26,8 +29,6 @@ public record PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage
         return text.isBlank()
                 ? PostgresMajor.BUNDLED
                 : PostgresChoice.parse(text)
-                        .orElseThrow(() -> new IllegalArgumentException(
-                                "%s (or SPG99_DEFAULT_POSTGRES_VERSION) must be %s: actual=%s"
-                                        .formatted(SETTING, PostgresMajor.alternatives(), text)));
+                        .orElseThrow(() -> new IllegalArgumentException(SETTING + " " + RULE + ": actual=" + text));
     }
 }

@@ -41,16 +41,17 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
 
     private CompletionStage<UpgradeCheck> prepare() {
         Rights.require(caller, Use.UPGRADE);
-        PostgresMajor to = request.to()
-                .version()
-                .orElseThrow(() -> Refused.badField(
-                        PostgresChoice.VERSION, "field \"" + PostgresChoice.VERSION + "\" is missing"));
         return services.targets()
                 .find(caller, request.target(), Use.UPGRADE)
                 .thenCompose(found -> services.databases()
                         .describe(found.id())
                         .thenCompose(services::applied)
                         .thenApply(now -> {
+                            PostgresMajor to = request.to()
+                                    .version()
+                                    .orElseThrow(() -> Refused.badField(
+                                            PostgresChoice.VERSION,
+                                            "field \"" + PostgresChoice.VERSION + "\" is missing"));
                             if (to.number() <= now.view().postgresVersion()) {
                                 requireNoChange(now.view(), to);
                             }

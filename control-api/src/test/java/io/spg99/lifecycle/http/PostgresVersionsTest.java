@@ -75,18 +75,7 @@ class PostgresVersionsTest {
                 name,
                 true,
                 Stream.of(builds)
-                        .map(build -> new NodeBuilds.Build(
-                                build,
-                                Set.of("plpgsql"),
-                                Set.of(
-                                        "pg_upgrade",
-                                        "pg_controldata",
-                                        "pg_dump",
-                                        "pg_dumpall",
-                                        "pg_restore",
-                                        "pg_resetwal",
-                                        "psql",
-                                        "vacuumdb")))
+                        .map(build -> new NodeBuilds.Build(build, Set.of("plpgsql"), List.of()))
                         .toList());
     }
 
@@ -205,17 +194,19 @@ class PostgresVersionsTest {
 
     @Test
     void aStatementFollowsItsTemplateOrElseItsSession() {
-        String id = send(201, "PUT", "app", "{}").text("id");
+        String id = send(201, "PUT", "app", "{'postgres_version':17}").text("id");
         SiblingRows.Entry app = get(SERVICES.catalog().siblings().withId(id)).orElseThrow();
         Caller session = new Caller.Session(
                 app, app.spec().roleName(), true, "request", false, new CountingAudit(), shared -> {});
-        send(200, "PATCH", "old", "{'sql_managed':true}");
+        send(201, "PUT", "model", "{'sql_managed':true}");
 
-        assertEquals(18, versionOfNew(session, "test", NewDatabase.Template.PLAIN));
+        assertEquals(17, versionOfNew(session, "test", NewDatabase.Template.PLAIN));
         assertEquals(
-                17,
+                18,
                 versionOfNew(
-                        session, "clone", new NewDatabase.Template(Optional.of("old"), Optional.empty(), false, true)));
+                        session,
+                        "clone",
+                        new NewDatabase.Template(Optional.of("model"), Optional.empty(), false, true)));
     }
 
     /** No Gateway runs here, so no session can look into the database. */
@@ -230,7 +221,7 @@ class PostgresVersionsTest {
 
         for (String words : List.of(
                 "db3:7355",
-                "pg_controldata of PostgreSQL 17 on db1",
+                "programs of PostgreSQL 17 that db1 lacks",
                 "the contents of the database could not be checked")) {
             assertTrue(obstacles.toString().contains(words), obstacles::toString);
         }

@@ -5,26 +5,38 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.catalog.SiblingRows;
+import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.database.HistoryReply;
+import io.spg99.lifecycle.group.Placement;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.DatabaseClients;
 import io.spg99.lifecycle.operation.DatabaseOperations;
+import io.spg99.lifecycle.operation.KeptLimit;
 import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.NodeBuilds;
+import io.spg99.lifecycle.operation.OperationServices;
+import io.spg99.lifecycle.operation.OwnerSessions;
+import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.lifecycle.operation.PostgresVersions;
+import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Target;
+import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.storage.postgres.PostgresMajor;
+import java.net.InetAddress;
 import java.security.SecureRandom;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -42,24 +54,32 @@ class PostgresVersionsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs/";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
-    private static final ApiServices SERVICES = withoutGateway(TestServices.with(ROOT, TreeMap::new));
+    private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT, withDefault("18"));
-    private static final DatabaseOperations OPERATIONS = API.operations(SERVICES);
+    private static final DatabaseOperations OPERATIONS = new DatabaseOperations(new OperationServices(
+            SERVICES.catalog(),
+            DATABASES,
+            DATABASES,
+            SERVICES.secrets(),
+            new Placement(SERVICES.catalog().groups(), SERVICES.health().groups()),
+            new ClosedDatabases(),
+            RoleListener.all(API.kit().system()),
+            NODES::membersWithout,
+            () -> true,
+            TestApi.SETTINGS::initialValue,
+            KeptLimit.from(ConfigFactory.defaultReference()),
+            TestApi.SETTINGS.requestTimeout(),
+            DatabaseClients.UNKNOWN,
+            new PostgresVersions(PostgresMajor.V18, NODES::builds)));
 
-    /** The usual address could be that of a real Gateway on this machine. */
-    private static ApiServices withoutGateway(ApiServices usual) {
-        return new ApiServices(
-                usual.catalog(),
-                usual.databases(),
-                usual.secrets(),
-                usual.health(),
-                usual.meters(),
-                () -> "127.0.0.1:0",
-                usual.gatewayCa(),
-                usual.admission(),
-                usual.nodes());
+    private static final class ClosedDatabases implements OwnerSessions {
+        @Override
+        public <T> CompletableFuture<T> run(
+                Tenant tenant, String database, Optional<InetAddress> client, Work<T> work) {
+            return CompletableFuture.failedFuture(new SQLException("it is closed"));
+        }
     }
 
     private static ApiSettings withDefault(String version) {
@@ -151,12 +171,11 @@ class PostgresVersionsTest {
     void givenAnOlderMember_thenATimelineOf18IsNotAdopted() {
         String id = send(201, "PUT", "lost", "{}").text("id");
         Copy timeline = new Copy(((HistoryReply.Located) get(DATABASES.locate(id, Moment.NOW))).source(), true);
-        Caller root = new Caller.Key(
-                get(SERVICES.catalog().apiKeys().find(ROOT)).orElseThrow(), Optional.empty(), new CountingAudit());
         NODES.withoutFormat7 = List.of("db3:7355");
 
         String refusal = assertThrows(
-                        CompletionException.class, () -> versionOfNew(root, "found", new NewDatabase.Adopted(timeline)))
+                        CompletionException.class,
+                        () -> versionOfNew(root(), "found", new NewDatabase.Adopted(timeline)))
                 .toString();
 
         assertTrue(refusal.contains("PostgreSQL 18 cannot be used"), refusal);
@@ -209,28 +228,25 @@ class PostgresVersionsTest {
                         new NewDatabase.Template(Optional.of("model"), Optional.empty(), false, true)));
     }
 
-    /** No Gateway runs here, so no session can look into the database. */
     @Test
     void aCheckListsAllObstaclesAndWhatItCouldNotCheck_andTheUpgradeIsRefusedForTheSame() {
         NODES.withoutFormat7 = List.of("db3:7355");
         NODES.builds = List.of(node("db1", "18-icu"));
 
-        JsonNode obstacles = send(200, "POST", "old/upgrade", "{'postgres_version':18,'check':true}")
-                .json()
-                .path("obstacles");
+        DatabaseOperations.Upgrade upgrade = new DatabaseOperations.Upgrade(
+                new Target("acme", "old"), new PostgresChoice(Optional.of(PostgresMajor.V18), Optional.empty()));
+
+        List<String> obstacles = get(OPERATIONS.check(root(), upgrade)).obstacles();
 
         for (String words : List.of(
                 "db3:7355",
                 "programs of PostgreSQL 17 that db1 lacks",
-                "the contents of the database could not be checked")) {
+                "the contents of the database could not be checked: it is closed")) {
             assertTrue(obstacles.toString().contains(words), obstacles::toString);
         }
-        assertEquals(
-                obstacles.size(),
-                send(409, "POST", "old/upgrade", "{'postgres_version':18}")
-                        .json()
-                        .findPath("obstacles")
-                        .size());
+        Refused refused =
+                Refused.from(assertThrows(CompletionException.class, () -> get(OPERATIONS.upgrade(root(), upgrade))));
+        assertEquals(Map.of("obstacles", obstacles), refused.details());
         assertEquals(Map.of(), DATABASES.restored);
     }
 
@@ -255,5 +271,10 @@ class PostgresVersionsTest {
     private static int versionOfNew(Caller caller, String name, NewDatabase.Contents contents) {
         NewDatabase request = new NewDatabase(new Target("acme", name), Map.of(), Optional.empty(), contents, false);
         return get(OPERATIONS.create(caller, request)).applied().view().postgresVersion();
+    }
+
+    private static Caller root() {
+        return new Caller.Key(
+                get(SERVICES.catalog().apiKeys().find(ROOT)).orElseThrow(), Optional.empty(), new CountingAudit());
     }
 }

@@ -2186,6 +2186,7 @@ static inline void repeat_read(void);
 /*
  * It also defines these macros:
  *
+ *    ADD_VERSION_OPTION       what makes "spg99 postgres add" install this version
  *    MAGIC_BLOCK              the value of Pg_magic_struct
  *    EXECUTOR_RUN_PARAMETERS  the parameters of ExecutorRun_hook
  *    EXECUTOR_RUN_ARGUMENTS   their names, for passing them on

@@ -299,6 +299,7 @@ extern int pq_getbytes(char *bytes, size_t length);
 
 /* Adapters: spg99_postgres.h describes them. */
 
+#define ADD_VERSION_OPTION ""
 #define MAGIC_BLOCK {sizeof(Pg_magic_struct), 1700, 100, 32, 64, true, "PostgreSQL"}
 #define EXECUTOR_RUN_PARAMETERS QueryDesc *execution, ScanDirection direction, uint64_t count, bool once
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count, once

@@ -342,6 +342,7 @@ extern int pq_getbytes(void *bytes, size_t length);
 
 /* Adapters: spg99_postgres.h describes them. */
 
+#define ADD_VERSION_OPTION " --version 18"
 #define MAGIC_BLOCK {sizeof(Pg_magic_struct), {1800, 100, 32, 64, true, "PostgreSQL"}, NULL, NULL}
 #define EXECUTOR_RUN_PARAMETERS QueryDesc *execution, ScanDirection direction, uint64_t count
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count

@@ -233,8 +233,8 @@ check_extension(const char *name)
         errcode(ERRCODE_UNDEFINED_FILE);
         errmsg_internal("extension \"%s\" is not available", name);
         if (strcmp(name, "vector") == 0 || begins_with(name, "postgis"))
-            errhint("Run \"spg99 postgres add%s\" on the platform's machines. New databases then have it, and "
-                    "\"spg99 db set TENANT/DB --postgres-build NAME\" moves this one.",
+            errhint("Run \"spg99 postgres add" ADD_VERSION_OPTION "%s\" on the platform's machines. New databases "
+                    "then have it, and \"spg99 db set TENANT/DB --postgres-build NAME\" moves this one.",
                     strcmp(name, "vector") == 0 ? "" : " --postgis");
         else
             errhint("%s", EXTENSIONS);

@@ -38,6 +38,7 @@ import picocli.CommandLine.Spec;
             StormBench.class,
             TemplateBench.class,
             ThreadsBench.class,
+            UpgradeBench.class,
             GatewayBench.class,
             GatewayProcess.class,
             HandoffBench.class

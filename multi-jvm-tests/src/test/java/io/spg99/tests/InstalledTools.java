@@ -2,10 +2,14 @@ package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.postgres.BuildDirectories;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -18,6 +22,17 @@ public final class InstalledTools {
     /** Returns a directory of the installation, which may not exist. */
     public static Path directory(String name) {
         return Path.of(System.getProperty("spg99.tools"), name);
+    }
+
+    /** Adds conda-forge's 17 and 18 to a new directory of builds, and returns the variable that names it. */
+    public static Map<String, String> withBothVersions(Path builds) throws IOException {
+        FileTree.makeOpen(builds);
+        for (String name : List.of("pgvector", "postgres-18")) {
+            assumeTrue(Files.isDirectory(directory(name)), name + " is not installed: run .ci/install");
+            // As root the servers run as another user, which cannot enter root's home.
+            FileTree.link(directory(name), builds.resolve(name));
+        }
+        return Map.of(BuildDirectories.VARIABLE, builds.toString());
     }
 
     /** The directory of jars that {@code -Dspg99.other.build=DIR} names. */

@@ -82,7 +82,8 @@ public final class DevProcess implements AutoCloseable {
         return JavaProcess.start(user.become(), user.classPath(), List.of("-Xmx1g"), command(data, options));
     }
 
-    private static Process launch(List<String> wrapper, Path data, Map<String, String> environment, String... options)
+    /** @param environment beside this JVM's */
+    public static Process launch(List<String> wrapper, Path data, Map<String, String> environment, String... options)
             throws IOException {
         List<String> jvm = new ArrayList<>(List.of("-Xmx1g"));
         Stream.of(options).filter(option -> option.startsWith("-D")).forEach(jvm::add);

@@ -30,7 +30,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Stock PostgreSQL 17 over a local directory, as one would run it without SPG99: the yardstick of the benchmarks. */
+/** Stock PostgreSQL over a local directory, as one would run it without SPG99: the yardstick of the benchmarks. */
 public final class LocalPostgres implements AutoCloseable {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
@@ -52,29 +52,55 @@ public final class LocalPostgres implements AutoCloseable {
 
     /** Makes a cluster in a new directory, with PostgreSQL's own settings. */
     public static LocalPostgres create(Path directory) throws IOException {
-        OsUser user = OsUser.forPostgres();
         for (Path path : List.of(directory.getParent() == null ? directory : directory.getParent(), directory)) {
             Files.createDirectories(path);
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxr-xr-x"));
         }
-        PostgresBinaries binaries = PostgresBinaries.unpack(directory);
+        return create(directory, PostgresBinaries.unpack(directory));
+    }
+
+    /** Does the same with another build, in a directory that PostgreSQL's user can reach. It has no page checksums. */
+    public static LocalPostgres create(Path directory, PostgresBinaries binaries) throws IOException {
+        OsUser user = OsUser.forPostgres();
         Path parent = user.createPrivateDirectory(directory.resolve("cluster"));
         Path data = parent.resolve("data");
         Programs.run(
                 user,
-                List.of(
-                        binaries.program("initdb").toString(),
-                        "--pgdata=" + data,
-                        "--username=local",
-                        "--auth=trust",
-                        "--locale=C",
-                        "--locale-provider=builtin",
-                        "--builtin-locale=C.UTF-8",
-                        "--encoding=UTF8"),
+                Stream.concat(
+                                Stream.of(
+                                        binaries.program("initdb").toString(),
+                                        "--pgdata=" + data,
+                                        "--username=local",
+                                        "--auth=trust",
+                                        "--locale=C",
+                                        "--locale-provider=builtin",
+                                        "--builtin-locale=C.UTF-8",
+                                        "--encoding=UTF8"),
+                                binaries.major().initdbOptions().stream())
+                        .toList(),
                 PostgresProcess.environment(),
                 "",
                 LIMIT);
         return new LocalPostgres(binaries, user, data, ReservedPorts.next());
+    }
+
+    /** Gives this new server the data of a stopped one with {@code pg_upgrade --link}. The other cannot start again. */
+    public void upgradeFrom(LocalPostgres old) throws IOException {
+        Programs.run(
+                user,
+                List.of(
+                        "/usr/bin/env",
+                        "--chdir=" + socketDirectory(),
+                        binaries.program("pg_upgrade").toString(),
+                        "--link",
+                        "--username=local",
+                        "--old-bindir=" + old.binaries.program(""),
+                        "--new-bindir=" + binaries.program(""),
+                        "--old-datadir=" + old.data,
+                        "--new-datadir=" + data),
+                PostgresProcess.environment(),
+                "",
+                LIMIT.multipliedBy(10));
     }
 
     /** So many servers that have what this one has, which must be stopped; {@code directory} is new. */

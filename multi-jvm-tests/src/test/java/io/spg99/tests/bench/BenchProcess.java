@@ -4,13 +4,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.storage.file.FileTree;
+import io.spg99.tests.InstalledTools;
 import io.spg99.tests.process.Browser;
+import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.JavaProcess;
 import io.spg99.tests.process.Machines;
 import io.spg99.tests.process.Program;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Runs {@code spg99 bench} in a JVM of its own, with the options and the class archive of the tests. */
@@ -22,8 +27,14 @@ final class BenchProcess {
     private BenchProcess() {}
 
     static Process start(List<String> arguments) throws IOException {
+        return start(arguments, Map.of());
+    }
+
+    private static Process start(List<String> arguments, Map<String, String> environment) throws IOException {
         // The locale decides how the figures are printed.
         return JavaProcess.start(
+                List.of(),
+                environment,
                 List.of(
                         "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"),
                         "-Duser.language=en",
@@ -34,7 +45,22 @@ final class BenchProcess {
     /** Sets no time limit of its own: the benchmark has one for each wait, and the build has one for a test. */
     static void assertPrintsItsFigures(SmallestForm form) throws IOException, InterruptedException {
         assumeTools(form);
-        Process process = start(form.arguments());
+        Path builds = DevProcess.temporaryDirectory();
+        try {
+            assertPrintsItsFigures(
+                    form,
+                    start(
+                            form.arguments(),
+                            form == SmallestForm.UPGRADE
+                                    ? InstalledTools.withBothVersions(builds.resolve("builds"))
+                                    : Map.of()));
+        } finally {
+            FileTree.delete(builds);
+        }
+    }
+
+    private static void assertPrintsItsFigures(SmallestForm form, Process process)
+            throws IOException, InterruptedException {
         StringBuilder printed = new StringBuilder();
         try (BufferedReader lines = process.inputReader()) {
             // Each line is shown at once, so that the log of a test that hangs says where.

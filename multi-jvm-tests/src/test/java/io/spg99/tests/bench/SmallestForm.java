@@ -168,6 +168,10 @@ enum SmallestForm {
     TEMPLATE(Subject.COPIES, "template --sizes 1MB --rounds 1 --warm-up 0", """
             unchanged template stock # ms, SPG99 # ms, ratio #
             just after a commit stock # ms, SPG99 # ms, ratio #"""),
+    UPGRADE(Subject.COPIES, "upgrade --sizes 1MB --rounds 1 --wakes 1", """
+            1MB stock # ms, SPG99 # ms, ratio #, to the first size #
+            created on 18 # ms, ratio #
+            upgraded to 18 # ms, ratio #"""),
     BACKUP(Subject.COPIES, "backup --rows unchanged,first --databases 2 --size 1MB --delay 0", """
             nothing has changed # # #
             reading everything again within # days adds # to an hourly pass, and # to a daily one

@@ -33,7 +33,7 @@ class CombinedFeaturesIT {
     /** The fixed seeds begin with combinations that have failed before. */
     static final List<List<Step>> OPENINGS = List.of(
             List.of(Step.MASK, Step.RESTORE_TABLE, Step.RESTORE),
-            List.of(Step.SHARE_ROLE, Step.CONSUME_SLOT, Step.CHANGE_BUILD));
+            List.of(Step.SHARE_ROLE, Step.CONSUME_SLOT, Step.CHANGE_BUILD, Step.UPGRADE));
 
     static final int FIXED_LENGTH = 15;
     static final int LENGTH = 25;

@@ -97,12 +97,16 @@ final class Scenario {
     private String createRestorePoint(Model database) {
         String name = unique("point");
         Tenant.accepted(tenant.post(database, "restore-points", Map.of("name", name)));
-        Tenant.await("the restore point " + name)
+        awaitRestorePoints(database);
+        return name;
+    }
+
+    void awaitRestorePoints(Model database) {
+        Tenant.await("the restore points of " + database.name)
                 .until(() -> Tenant.accepted(tenant.api().get(tenant.path(database.name) + "/restore-points"))
                         .path("items")
                         .valueStream()
                         .noneMatch(point -> point.path("state").asText().equals("creating")));
-        return name;
     }
 
     int nextNumber() {

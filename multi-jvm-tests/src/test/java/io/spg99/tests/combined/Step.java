@@ -28,6 +28,7 @@ enum Step {
     RESTORE(TimelineSteps::restore),
     RESTORE_TABLE(TimelineSteps::restoreTable),
     CHANGE_BUILD(TimelineSteps::changeBuild),
+    UPGRADE(TimelineSteps::upgrade),
     MOVE(TimelineSteps::move);
 
     interface Action {

@@ -2,13 +2,19 @@ package io.spg99.tests.combined;
 
 import static io.spg99.storage.postgres.PostgresBuilds.BUNDLED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.tests.process.ApiClient;
 import java.sql.SQLException;
 import java.util.Map;
 
 /** The steps that read a database's history or replace its timeline. */
 final class TimelineSteps {
+
+    private static final int NEWEST = PostgresMajor.ALL.getLast().number();
 
     private TimelineSteps() {}
 
@@ -47,7 +53,39 @@ final class TimelineSteps {
         return table + " at " + moment.at() + (database.isFull ? " is refused at the limit" : " as " + copy);
     }
 
+    /** The restore point of the upgrade joins the history, so later steps also go back to it. */
+    static String upgrade(Scenario scenario, Model database) {
+        Tenant tenant = scenario.tenant;
+        JsonNode answer = Tenant.accepted(tenant.post(database, "upgrade", Map.of("postgres_version", NEWEST)));
+        if (isUpgraded(database)) {
+            assertFalse(answer.hasNonNull("operation_id"), answer::toString);
+            return "changes nothing on " + NEWEST;
+        }
+        String losses = Outcomes.awaitSuccess(tenant, database, answer);
+        String point = Outcomes.awaitEnd(
+                        tenant, "/v2/operations/" + answer.path("operation_id").asText())
+                .at("/upgrade/restore_point")
+                .asText();
+        scenario.awaitRestorePoints(database);
+        database.history.add(new Model.Moment(point, database.contents.copy()));
+        database.contents.build =
+                tenant.view(database.name).path("postgres_build").asText();
+        assertTrue(isUpgraded(database), database.contents.build);
+        return "with the point " + point + losses;
+    }
+
+    private static boolean isUpgraded(Model database) {
+        return database.contents.build.startsWith(NEWEST + "-");
+    }
+
     static String changeBuild(Scenario scenario, Model database) {
+        if (isUpgraded(database)) {
+            ApiClient.Answer answer = scenario.tenant
+                    .api()
+                    .call("PATCH", scenario.tenant.path(database.name), Tenant.json(Map.of("postgres_build", BUNDLED)));
+            assertEquals(409, answer.status(), answer::toString);
+            return "refused on " + NEWEST;
+        }
         String build = database.contents.build.equals(BUNDLED) ? scenario.addedBuild : BUNDLED;
         String losses = Outcomes.awaitSuccess(
                 scenario.tenant, database, scenario.tenant.set(database, "postgres_build", build));

@@ -1,9 +1,6 @@
 package io.spg99.tests.combined;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.spg99.storage.file.FileTree;
-import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
@@ -22,7 +19,7 @@ import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** A {@code dev} with an added PostgreSQL build and its own Safekeepers, and a second group in three more processes. */
+/** A {@code dev} with two added PostgreSQL builds and its own Safekeepers, and a second group in three more processes. */
 final class TwoGroups implements AutoCloseable {
 
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
@@ -42,25 +39,14 @@ final class TwoGroups implements AutoCloseable {
     TwoGroups() throws IOException {}
 
     void start() throws IOException {
-        Path pgvector = InstalledTools.directory("pgvector");
-        assumeTrue(Files.isDirectory(pgvector), "pgvector is not installed: run .ci/install");
-        Path builds = Files.createDirectory(directory.resolve("builds"));
-        // As root the servers run as another user, which cannot enter root's home.
-        FileTree.link(pgvector, builds.resolve("added"));
+        Map<String, String> builds = InstalledTools.withBothVersions(directory.resolve("builds"));
         String settings =
                 Files.writeString(directory.resolve("settings.conf"), SETTINGS).toString();
         Path data = directory.resolve("data");
         int port = ReservedPorts.next();
         nodes.put("dev", data);
         dev = DevProcess.start(
-                data,
-                Map.of(BuildDirectories.VARIABLE, builds.toString()),
-                "--config",
-                settings,
-                "--cluster-port",
-                String.valueOf(port),
-                "--idle-timeout",
-                "never");
+                data, builds, "--config", settings, "--cluster-port", String.valueOf(port), "--idle-timeout", "never");
         for (String id : List.of("sk1", "sk2", "sk3")) {
             nodes.put(SECOND.qualify(id), SafekeeperProcess.directory(data, SECOND.qualify(id)));
             safekeepers.add(SafekeeperProcess.startInGroup(data, id, port, SECOND, "--config", settings));

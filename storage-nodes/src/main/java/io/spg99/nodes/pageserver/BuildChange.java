@@ -55,6 +55,7 @@ record BuildChange(Connection tenant, String build) {
                    string_agg(format('pg_column_compression(%I) = ''lz4''', attname), ' OR ')
             FROM pg_class c JOIN pg_roles r ON r.oid = relowner JOIN pg_attribute ON attrelid = c.oid
             WHERE relkind IN ('r', 'm') AND relispopulated AND relpersistence <> 't' AND attlen = -1 AND NOT attisdropped
+              AND attgenerated <> 'v'
             GROUP BY 1, 2, 3, 4 ORDER BY 1""";
 
     /** An index compresses long keys itself, also those that are not compressed in the table. */

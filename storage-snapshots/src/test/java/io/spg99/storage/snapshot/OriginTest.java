@@ -31,6 +31,16 @@ class OriginTest {
                     + "32353980800a000402010008025c0903000100000804363338340000000800472a28001147711c9c81db8633d1c84a46"
                     + "1ad0060300dac7a0b8a6b272900906";
 
+    /** Written by format 10. */
+    private static final String GOLDEN_UPGRADE =
+            "5350474f01000000f452d08728b52ffd6042004d0900b4112030313233343536373839616263646566c8c92f6b000000"
+                    + "00000269640464656d6f0b766f7273636861752dc3a4030102030001000300000000018c8094ef3ad8360206c3bc6275"
+                    + "6e6700ce015350474d02000000090100000cbdb7d828b52ffd600900a50500c409206300863ba101000000808080020a"
+                    + "706731372d696d616765032800000400000000a00068e5cf8b0100000120021d30412d30464664f0a204010042450988"
+                    + "270100000300046261736504022f35000670675f77616c03000a50475f56455253494f4e030001010100000b2f352f31"
+                    + "32353980800a000402010008025c0903000100000804363338340000000800472a28001147711c9c81db8633d1c84a46"
+                    + "1ad006010e7075626c69632e77c3b6727465720300dac7a0b8a6b272900906";
+
     private static final int HEADER = 12;
 
     private static Origin sample() {
@@ -80,6 +90,14 @@ class OriginTest {
     @Test
     void givenBytesOfTheFirstVersion_whenDecoded_thenTheyMeanWhatTheyMeant() throws Exception {
         assertIsSample(Origin.decode("origin", HexFormat.of().parseHex(GOLDEN)));
+    }
+
+    @Test
+    void givenTheBytesOfAnUpgrade_whenDecoded_thenTheyListItsIndexes() throws Exception {
+        Origin origin = Origin.decode("origin", HexFormat.of().parseHex(GOLDEN_UPGRADE));
+
+        assertEquals(List.of("public.wörter"), origin.sealed().affectedIndexes());
+        assertEquals(sample().first(), origin.first());
     }
 
     @Test

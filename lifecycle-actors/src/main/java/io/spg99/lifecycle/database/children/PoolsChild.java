@@ -191,7 +191,9 @@ public final class PoolsChild {
 
     /** Like {@link #refuseUnrecoverable}, when a missing build is why the seal of a recovery has failed. */
     public void refuseWithoutBuild(Existing database) {
-        refuseUntilRepaired(database, missingBuild(database), "run 'spg99 postgres add'");
+        String command =
+                MissingBuildException.command(actor.services().timelines().buildOf(database.made()));
+        refuseUntilRepaired(database, missingBuild(database), "run '" + command + "'");
     }
 
     /** @deprecated use {@link #refuseWithoutBuild}, which does not depend on a message's words */

@@ -1,0 +1,394 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.agent.Statements;
+import io.spg99.storage.file.FileTree;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.postgres.Programs;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.testing.rules.Limits;
+import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.ApiClient;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.NodeLogs;
+import io.spg99.tests.process.ReservedPorts;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+
+/** Upgrades on a real platform. {@code MajorUpgradeTest} has the rules of the seal. */
+@Slow
+class MajorUpgradeIT {
+
+    private static final String DATABASES = "/v2/tenants/demo/dbs";
+
+    /** With ICU, the two versions write the last letter of this word differently in lower case. */
+    private static final String WORDS =
+            "SELECT count(*) FROM note WHERE to_tsvector('simple', body) @@ plainto_tsquery('simple', 'ΟΔΟΣ')";
+
+    private static final String SCHEMA = """
+            CREATE EXTENSION amcheck; CREATE EXTENSION vector;
+            CREATE TABLE item (id serial PRIMARY KEY, n int, hash bytea) PARTITION BY HASH (id);
+            CREATE TABLE item_0 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (fillfactor = 20);
+            CREATE TABLE item_1 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (fillfactor = 20);
+            INSERT INTO item (n, hash) SELECT 0, sha512(i::text::bytea) FROM generate_series(1, 20000) i;
+            SELECT setval('item_id_seq', 30000);
+            CREATE TABLE note (title text PRIMARY KEY, body text, embedding vector(2));
+            INSERT INTO note SELECT 'Zebra', string_agg(md5(i::text), ' '), '[9,9]' FROM generate_series(1, 2000) i;
+            INSERT INTO note VALUES ('apple', 'ΟΔΟΣ', '[3,4]');
+            CREATE INDEX ON note USING gin (to_tsvector('simple', body));
+            CREATE INDEX ON note USING hnsw (embedding vector_l2_ops);
+            SELECT lo_from_bytea(0, convert_to(body, 'UTF8')) FROM note;
+            GRANT SELECT ON note TO service""";
+
+    private Path directory;
+    private Path data;
+    private Map<String, String> environment;
+    private String[] options;
+    private DevProcess dev;
+    private String user;
+    private String password;
+    private TestReporter progress;
+
+    @BeforeEach
+    void start(TestReporter reporter) throws IOException {
+        progress = reporter;
+        directory = DevProcess.temporaryDirectory();
+        data = directory.resolve("data");
+        environment = InstalledTools.withBothVersions(directory.resolve("builds"));
+        options =
+                new String[] {"--gateway-port", String.valueOf(ReservedPorts.next()), "-Dspg99.pageserver.retention=2s"
+                };
+        dev = DevProcess.start(data, environment, options);
+        user = dev.user();
+        password = dev.password();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        if (dev != null) {
+            dev.close();
+            NodeLogs.keep(directory, "dev", dev.data());
+        }
+        FileTree.delete(directory);
+    }
+
+    @Test
+    void anUpgradeAndItsRehearsalKeepEverything_alsoAfterACollectionAPurgeAndARecovery() throws Exception {
+        createShop();
+        String dump = dump("shop");
+        SnapshotStore onSeventeen = snapshots("shop");
+        BucketRecovery.branch(dev, "shop", "older");
+        try (Ledger ledger = ledger()) {
+            JsonNode before = view("shop");
+            branch("trial", "{\"database\": \"shop\"}, \"postgres_version\": 18");
+            assertEquals(before.path("generation"), view("shop").path("generation"), "the parent was not disturbed");
+
+            long mark = ledger.mark();
+            JsonNode operation = awaitSuccess(requestUpgrade());
+            long later = ledger.mark();
+            ledger.awaitProgress(20);
+            ledger.stop();
+            ledger.verify();
+            assertWhole("shop", 18, dump);
+            assertSharedRoleFollowsItsPassword();
+
+            String point = operation.at("/upgrade/restore_point").asText();
+            await(
+                    "the restore point",
+                    () -> !dev.api()
+                            .get(DATABASES + "/shop/restore-points/" + point)
+                            .body()
+                            .path("state")
+                            .asText()
+                            .equals("creating"));
+            branch("back", "{\"database\": \"shop\", \"at\": \"" + point + "\"}");
+            assertWhole("back", 17, dump);
+            ledger.verify(dev.jdbcUrl("back"), mark, later);
+
+            sleep("shop");
+            assertWhole("shop", 18, dump);
+            ledger.verify();
+        }
+        BucketRecovery.branch(dev, "shop", "newer");
+        assertEquals(
+                202, dev.api().delete(DATABASES + "/shop?force=true&purge=true").status());
+        await(
+                "the purge",
+                () -> dev.api().get(DATABASES + "/shop").status() == 404
+                        && onSeventeen.names().isEmpty());
+        collect("trial");
+        assertWhole("trial", 18, dump);
+
+        recoverFromACopy();
+        assertWhole("older", 17, dump);
+        assertWhole("trial", 18, dump);
+        assertWhole("newer", 18, dump);
+    }
+
+    private void createShop() throws Exception {
+        sql("postgres", "CREATE USER service PASSWORD 'first'");
+        create("{\"name\": \"shop\", \"postgres_version\": 17, \"locale\": \"en-US\", \"shared_roles\": true}");
+        sql("shop", SCHEMA);
+        sleep("shop");
+        SnapshotStore snapshots = snapshots("shop");
+        await("a snapshot with patches", () -> {
+            sql("shop", "UPDATE item SET n = n + 1 WHERE id % 12 = 0");
+            sleep("shop");
+            return snapshots.newest().orElseThrow().hasPatches();
+        });
+    }
+
+    private void assertSharedRoleFollowsItsPassword() throws SQLException {
+        DriverManager.getConnection(dev.jdbcUrl("shop"), "service", "first").close();
+        sql("shop", "ALTER ROLE service PASSWORD 'second'");
+        DriverManager.getConnection(dev.jdbcUrl("postgres"), "service", "second")
+                .close();
+    }
+
+    /** Makes further snapshots until the one that the upgrade has made is deleted. */
+    private void collect(String database) {
+        assertEquals(
+                200,
+                dev.api()
+                        .call("PATCH", DATABASES + "/" + database, "{\"history_retention\": \"0\"}")
+                        .status());
+        SnapshotStore snapshots = snapshots(database);
+        Awaitility.await("the collection of the first snapshot")
+                .pollInterval(Duration.ofSeconds(1))
+                .ignoreException(FileNotFoundException.class)
+                .until(() -> {
+                    sql(database, "UPDATE account SET balance = balance");
+                    sleep(database);
+                    return snapshots.read(snapshots.names().getFirst()).generation() > TimelineBase.CREATION;
+                });
+    }
+
+    private void recoverFromACopy() throws Exception {
+        BucketRecovery recovery = new BucketRecovery(data, environment);
+        recovery.backUpKeys();
+        recovery.awaitCheck("demo/newer");
+
+        dev.stop();
+        Path recovered = Files.createDirectory(directory.resolve("recovered"));
+        BucketRecovery.succeed(recovery.startCopy(recovered.resolve("objects")));
+        new BucketRecovery(recovered, environment).recover("--yes", "--force");
+        dev = DevProcess.start(recovered, environment);
+    }
+
+    /** Each restart resumes the same upgrade, which is then killed at its next step. CI takes two of the steps. */
+    @Test
+    void aPlatformThatIsKilledAtEachStepOfAnUpgradeLosesNothing() throws Exception {
+        create("{\"name\": \"shop\", \"postgres_version\": 17}");
+        try (Ledger ledger = ledger()) {
+            if (Rounds.all()) {
+                killAtEachStep();
+            } else {
+                requestUpgrade();
+                killAt(dev.process(), "the restore of pg_upgrade", () -> serverRuns("18", true));
+                killAt(relaunch(), "the origin", this::hasOrigin);
+            }
+
+            dev = DevProcess.start(data, environment, options);
+            ledger.awaitProgress(20);
+            ledger.stop();
+            ledger.verify();
+            sql("shop", "CREATE EXTENSION amcheck");
+            assertIntact("shop", 18);
+            await(
+                    "one restore point",
+                    () -> dev.api()
+                            .get(DATABASES + "/shop/restore-points")
+                            .body()
+                            .findValuesAsText("state")
+                            .equals(List.of("ready")));
+        }
+    }
+
+    private void killAtEachStep() throws IOException, SQLException {
+        // The transaction delays the end of the writer, so the first kill comes before the seal.
+        try (Connection open = dev.connect("shop")) {
+            open.setAutoCommit(false);
+            FirstColumn.text(open, "SELECT 1");
+            requestUpgrade();
+            killAt(
+                    dev.process(),
+                    "the request",
+                    () -> view("shop").path("restoring").asBoolean());
+        }
+        killAt(relaunch(), "the replay on 17", () -> serverRuns("17", false));
+        killAt(relaunch(), "the dump of pg_upgrade", () -> serverRuns("17", true));
+        killAt(relaunch(), "the restore of pg_upgrade", () -> serverRuns("18", true));
+        killAt(relaunch(), "the statements on 18", () -> serverRuns("18", false));
+        killAt(relaunch(), "the origin", this::hasOrigin);
+        dev = DevProcess.start(data, environment, options);
+        killAt(
+                dev.process(),
+                "the switch",
+                () -> view("shop").path("postgres_version").asInt() == 18);
+    }
+
+    private ApiClient.Answer requestUpgrade() {
+        ApiClient.Answer answer = dev.api().post(DATABASES + "/shop/upgrade", "{\"postgres_version\": 18}");
+        assertEquals(202, answer.status(), answer::toString);
+        return answer;
+    }
+
+    private boolean hasOrigin() throws IOException {
+        return FileTree.children(data.resolve("objects/timelines")).stream()
+                .anyMatch(timeline -> Files.exists(timeline.resolve("origin")));
+    }
+
+    private Process relaunch() throws IOException {
+        return DevProcess.launch(List.of(), data, environment, options);
+    }
+
+    private void killAt(Process platform, String step, Callable<Boolean> isReached) {
+        progress.publishEntry("kill at " + step);
+        try {
+            Awaitility.await(step)
+                    .pollInterval(Duration.ofMillis(5))
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(isReached);
+        } finally {
+            platform.destroyForcibly();
+        }
+        await(
+                "the end of all processes after a kill at " + step,
+                () -> ProcessHandle.allProcesses()
+                        .noneMatch(process ->
+                                process.info().commandLine().orElse("").contains(data.toString())));
+    }
+
+    private boolean serverRuns(String version, boolean ofPgUpgrade) throws IOException {
+        for (Path pgdata : FileTree.children(data.resolve("postgres/seal"))) {
+            if (pgdata.toString().contains(".upgrade-") == ofPgUpgrade
+                    && Files.exists(pgdata.resolve("postmaster.pid"))
+                    && Files.readString(pgdata.resolve("PG_VERSION")).startsWith(version)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Ledger ledger() throws SQLException, InterruptedException {
+        Ledger ledger = new Ledger(dev.jdbcUrl("shop"), user, password).thinking(Duration.ofMillis(50));
+        ledger.createTable();
+        ledger.start(2);
+        ledger.awaitProgress(20);
+        return ledger;
+    }
+
+    private void assertWhole(String database, int version, String dump) throws Exception {
+        progress.publishEntry("check " + database);
+        assertIntact(database, version);
+        assertIterableEquals(dump.lines().toList(), dump(database).lines().toList(), database);
+        try (Connection connection = connect(database)) {
+            Statements.execute(connection, "SET enable_seqscan = off");
+            assertEquals("1", FirstColumn.text(connection, WORDS));
+            assertEquals("apple", FirstColumn.text(connection, "SELECT min(title) FROM note"));
+            assertEquals(
+                    "Zebra",
+                    FirstColumn.text(connection, "SELECT title FROM note ORDER BY embedding <-> '[8,8]' LIMIT 1"));
+        }
+    }
+
+    private void assertIntact(String database, int version) throws Exception {
+        try (Connection connection = connect(database)) {
+            assertEquals(version, connection.getMetaData().getDatabaseMajorVersion());
+        }
+        assertEquals("", client("pg_amcheck", "--heapallindexed", database));
+    }
+
+    /** The ledger's tables change all the time, and the comments name the version. */
+    private String dump(String database) throws IOException {
+        return client("pg_dump", "--restrict-key=same", "--exclude-table=ledger|account", database)
+                .replaceAll("(?m)^(--.*)?\n", "");
+    }
+
+    private String client(String program, String... arguments) throws IOException {
+        String path = InstalledTools.directory("postgres-18/bin/" + program).toString();
+        Map<String, String> login = Map.of(
+                "PGHOST",
+                dev.get("gateway_host"),
+                "PGPORT",
+                dev.get("gateway_port"),
+                "PGUSER",
+                user,
+                "PGPASSWORD",
+                password);
+        return Programs.run(Stream.concat(Stream.of(path), Stream.of(arguments)).toList(), login, "", Limits.HANG);
+    }
+
+    private void branch(String name, String from) {
+        awaitSuccess(create("{\"name\": \"%s\", \"from\": %s}".formatted(name, from)));
+    }
+
+    private ApiClient.Answer create(String json) {
+        ApiClient.Answer answer = dev.api().post(DATABASES, json);
+        assertEquals(201, answer.status(), answer::toString);
+        return answer;
+    }
+
+    private JsonNode awaitSuccess(ApiClient.Answer answer) {
+        assertTrue(answer.body().hasNonNull("operation_id"), answer::toString);
+        String path = "/v2/operations/" + answer.body().path("operation_id").asText();
+        JsonNode operation = Awaitility.await(path)
+                .until(
+                        () -> dev.api().get(path).body(),
+                        record -> !record.path("state").asText("running").equals("running"));
+        assertEquals("succeeded", operation.path("state").asText(), operation::toString);
+        return operation;
+    }
+
+    private static void await(String what, Callable<Boolean> condition) {
+        Awaitility.await(what).until(condition);
+    }
+
+    private SnapshotStore snapshots(String database) {
+        return new SnapshotStore(
+                LocalObjectStore.forReading(data.resolve("objects")),
+                new TimelineId(view(database).path("timeline_id").asText()));
+    }
+
+    private void sleep(String database) {
+        dev.api().stop("demo", database);
+        dev.api().awaitSnapshot("demo", database, Limits.HANG);
+    }
+
+    private JsonNode view(String database) {
+        return dev.api().database("demo", database);
+    }
+
+    private Connection connect(String database) throws SQLException {
+        return DriverManager.getConnection(dev.jdbcUrl(database), user, password);
+    }
+
+    private void sql(String database, String sql) throws SQLException {
+        try (Connection connection = connect(database)) {
+            Statements.execute(connection, sql);
+        }
+    }
+}

@@ -2192,6 +2192,7 @@ static inline void repeat_read(void);
  *    EXECUTOR_RUN_ARGUMENTS   their names, for passing them on
  *    SLOT_COLUMNS             the number of columns of pg_get_replication_slots(), which no header has
  *    SLOT_INACTIVE_SINCE      the position of inactive_since among them
+ *    SETS_PARTITIONED_LOGGED  whether ALTER TABLE accepts SET LOGGED and SET UNLOGGED for a partitioned table
  */
 #include SPG99_VERSION_HEADER
 

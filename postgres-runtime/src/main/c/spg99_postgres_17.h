@@ -305,6 +305,7 @@ extern int pq_getbytes(char *bytes, size_t length);
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count, once
 #define SLOT_COLUMNS 19
 #define SLOT_INACTIVE_SINCE 15
+#define SETS_PARTITIONED_LOGGED true
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)

@@ -348,6 +348,7 @@ extern int pq_getbytes(void *bytes, size_t length);
 #define EXECUTOR_RUN_ARGUMENTS execution, direction, count
 #define SLOT_COLUMNS 20
 #define SLOT_INACTIVE_SINCE 16
+#define SETS_PARTITIONED_LOGGED false
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)

@@ -55,9 +55,12 @@ log_altered(Utility *utility)
 
         if (AS(AlterTableCmd, element_of(statement->cmds, i))->subtype != AT_SetUnLogged)
             continue;
+        relation = RangeVarGetRelidExtended(statement->relation, NoLock, RVR_MISSING_OK, NULL, NULL);
+        /* PostgreSQL refuses both forms, and its error must name the one that the user wrote. */
+        if (!SETS_PARTITIONED_LOGGED && get_rel_relkind(relation) == RELKIND_PARTITIONED_TABLE)
+            continue;
         statement = AS(AlterTableStmt, writable_statement(utility));
         AS(AlterTableCmd, element_of(statement->cmds, i))->subtype = AT_SetLogged;
-        relation = RangeVarGetRelidExtended(statement->relation, NoLock, RVR_MISSING_OK, NULL, NULL);
         if (relation != 0 && get_rel_persistence(relation) != RELPERSISTENCE_TEMP)
             notify(statement->relation);
     }

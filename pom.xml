@@ -60,6 +60,9 @@
     <test.excluded.tags>slow,long</test.excluded.tags>
     <spg99.long>false</spg99.long>
     <unit.tests.phase>test</unit.tests.phase>
+    <slow.tests.phase>none</slow.tests.phase>
+    <!-- A module with tests that are marked @AlsoOnPostgres18 sets this to the phase of the slow tests. -->
+    <postgres-18.tests.phase>none</postgres-18.tests.phase>
     <!-- The share of the @LongRunning tests that -Pall adds. Share 0 is empty. -->
     <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
@@ -73,6 +76,7 @@
     <test.jvm.timeout.seconds>4200</test.jvm.timeout.seconds>
     <!-- .ci/install puts what tests need beyond Debian's packages here. -->
     <spg99.tools>${env.HOME}/.cache/spg99-tests</spg99.tools>
+    <test.programs>${spg99.tools}/bin</test.programs>
     <!-- CI sets this: a skipped test then fails the build. It also activates the profile "ci". -->
     <spg99.ci>false</spg99.ci>
     <spg99.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</spg99.skipped>
@@ -578,7 +582,7 @@
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <environmentVariables>
-              <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
+              <PATH>${test.programs}:${env.PATH}</PATH>
               <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
               <!-- The builds that a developer has added must not change the tests. -->
               <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
@@ -597,6 +601,22 @@
               <id>default-test</id>
               <phase>${unit.tests.phase}</phase>
             </execution>
+            <execution>
+              <id>postgres-18</id>
+              <phase>${postgres-18.tests.phase}</phase>
+              <goals>
+                <goal>test</goal>
+              </goals>
+              <configuration>
+                <groups>postgres-18</groups>
+                <forkCount>1</forkCount>
+                <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+                <reportNameSuffix>postgres-18</reportNameSuffix>
+                <systemPropertyVariables>
+                  <spg99.test.postgres>18</spg99.test.postgres>
+                </systemPropertyVariables>
+              </configuration>
+            </execution>
           </executions>
         </plugin>
         <plugin>
@@ -609,7 +629,7 @@
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.jvm.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <environmentVariables>
-              <PATH>${spg99.tools}/bin:${env.PATH}</PATH>
+              <PATH>${test.programs}:${env.PATH}</PATH>
               <NODE_PATH>${spg99.tools}/clients/node/node_modules</NODE_PATH>
               <!-- The builds that a developer has added must not change the tests. -->
               <SPG99_POSTGRES_BUILDS>${project.build.directory}/postgres-builds</SPG99_POSTGRES_BUILDS>
@@ -819,6 +839,7 @@
       <properties>
         <test.excluded.tags>long &amp; !share-${spg99.share}</test.excluded.tags>
         <spg99.train>true</spg99.train>
+        <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <test.workers>3</test.workers>
       </properties>
     </profile>
@@ -830,9 +851,66 @@
         <spg99.long>true</spg99.long>
         <test.tls/>
         <spg99.train>true</spg99.train>
+        <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <spg99.hang.seconds>14400</spg99.hang.seconds>
         <test.jvm.timeout.seconds>86400</test.jvm.timeout.seconds>
       </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Dspg99.test.postgres=18: the tests' servers, new databases and client programs have this version. -->
+      <id>postgres-18</id>
+      <activation>
+        <property>
+          <name>spg99.test.postgres</name>
+          <value>18</value>
+        </property>
+      </activation>
+      <properties>
+        <test.programs>${spg99.tools}/postgres-18/bin:${spg99.tools}/bin</test.programs>
+        <!-- Under root, the servers run as a user who cannot enter root's home. -->
+        <test.postgres.builds>/var/tmp/spg99-test-builds-${user.name}</test.postgres.builds>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-failsafe-plugin</artifactId>
+              <configuration>
+                <environmentVariables>
+                  <SPG99_POSTGRES_BUILDS>${test.postgres.builds}</SPG99_POSTGRES_BUILDS>
+                  <SPG99_DEFAULT_POSTGRES_VERSION>18</SPG99_DEFAULT_POSTGRES_VERSION>
+                </environmentVariables>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>add-postgres-18</id>
+                <inherited>false</inherited>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-ec</argument>
+                    <argument>rm -rf "$1"; mkdir -m 755 "$1"; cp -a "$0" "$1"</argument>
+                    <argument>${spg99.tools}/postgres-18</argument>
+                    <argument>${test.postgres.builds}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The build goes on after a finding or a failed test, and report-faults.sh lists them all afterwards. -->

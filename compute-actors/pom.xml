@@ -11,6 +11,10 @@
   <artifactId>compute-actors</artifactId>
   <description>Compute: generations, the PostgreSQL agent, images</description>
 
+  <properties>
+    <postgres-18.tests.phase>${slow.tests.phase}</postgres-18.tests.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.pekko</groupId>

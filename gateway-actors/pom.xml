@@ -11,6 +11,10 @@
   <artifactId>gateway-actors</artifactId>
   <description>Gateway: TLS, SCRAM, transaction pooling, leases</description>
 
+  <properties>
+    <postgres-18.tests.phase>${slow.tests.phase}</postgres-18.tests.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>

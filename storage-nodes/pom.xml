@@ -11,6 +11,10 @@
   <artifactId>storage-nodes</artifactId>
   <description>Storage servers: Safekeeper (and Pageserver)</description>
 
+  <properties>
+    <postgres-18.tests.phase>${slow.tests.phase}</postgres-18.tests.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -11,6 +11,10 @@
   <artifactId>storage-snapshots</artifactId>
   <description>The snapshot format, the snapshot builder and the read-through cache</description>
 
+  <properties>
+    <postgres-18.tests.phase>${slow.tests.phase}</postgres-18.tests.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.spg99</groupId>

@@ -7,7 +7,7 @@ log=$2
 grep -aE '^\[WARNING\] .*\[[^]]+\]' "$log" | sort -u
 
 find "$1"/*/target/*-reports -name 'TEST-*.xml' -exec grep -lE '<testsuite .*(errors|failures)="[1-9]' {} + 2>/dev/null |
-    sed -E 's#.*[/.]([A-Za-z0-9]+)\.xml$#Tests of \1 have failed.#'
+    sed -E 's#.*[/.]([A-Za-z0-9]+(-postgres-[0-9]+)?)\.xml$#Tests of \1 have failed.#'
 grep -aE -A 3 '<<< (FAILURE|ERROR)!$|has made no progress for' "$log" || true
 [ ! -s "$1/target/skipped-tests.txt" ] || sort -u "$1/target/skipped-tests.txt" | sed 's/^/This test was skipped: /'
 

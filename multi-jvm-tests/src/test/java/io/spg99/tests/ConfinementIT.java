@@ -76,7 +76,7 @@ class ConfinementIT {
 
             for (Path socket : List.of(writer, socketOfReplica(databases), socketOfSeal(databases))) {
                 try (Connection superuser = AgentSession.open(socket)) {
-                    assertEquals("17\n", read(superuser, Path.of("PG_VERSION")));
+                    assertEquals(StockBuilds.TESTED + "\n", read(superuser, Path.of("PG_VERSION")));
                     assertEquals("words", read(superuser, extra));
                     for (Path file : foreignFiles(dev, neighbour)) {
                         assertDenied(() -> read(superuser, file), file);

@@ -26,7 +26,8 @@ class DatabaseToolsIT {
 
     private static final Path CLIENTS =
             Path.of("src", "test", "resources", "clients").toAbsolutePath();
-    private static final Path POSTGRES_17 = InstalledTools.directory("conda/bin");
+    private static final Path PROGRAMS = InstalledTools.directory(
+            StockBuilds.TESTED == 17 ? "conda/bin" : "postgres-" + StockBuilds.TESTED + "/bin");
     private static final String NAMES = "SELECT datname FROM pg_database ORDER BY 1";
 
     private final OwnTenant tenant;
@@ -48,7 +49,7 @@ class DatabaseToolsIT {
         ProcessBuilder builder = new ProcessBuilder("sh", "-ec", script);
         builder.directory(directory.toFile()).redirectErrorStream(true);
         builder.environment().putAll(tenant.environment());
-        builder.environment().put("PATH", POSTGRES_17 + ":/usr/bin:/bin");
+        builder.environment().put("PATH", PROGRAMS + ":/usr/bin:/bin");
         builder.environment().put("CLIENTS", CLIENTS.toString());
         Exit exit = Exit.of(builder.start());
         assertEquals(0, exit.code(), exit.output());
@@ -56,7 +57,7 @@ class DatabaseToolsIT {
     }
 
     private static void assumePostgres17() {
-        assumeTrue(Files.exists(POSTGRES_17.resolve("createdb")), "PostgreSQL 17 is not installed: run .ci/install");
+        assumeTrue(Files.exists(PROGRAMS.resolve("createdb")), "PostgreSQL is not installed: run .ci/install");
     }
 
     @Test

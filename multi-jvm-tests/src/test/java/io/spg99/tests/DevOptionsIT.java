@@ -171,7 +171,7 @@ class DevOptionsIT {
         // Another test's image of the same version must not stand in for this one's.
         String prepared = "-Dspg99.prepared=" + directory.resolve("prepared");
 
-        Exit exit = Exit.of(DevProcess.launch(wrapper, directory.resolve("data"), prepared));
+        Exit exit = Exit.of(DevProcess.launch(wrapper, directory.resolve("data"), prepared, StockBuilds.DEFAULT_17));
 
         assertEquals(1, exit.code(), exit.output());
         assertTrue(exit.output().contains("spg99: spg99.compute.postgres.home: "), exit.output());

@@ -52,7 +52,11 @@ class ExportIT {
     }
 
     private Cli.Outcome run(String... arguments) throws Exception {
-        return cli.run(Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds()), arguments);
+        return cli.run(
+                Map.of(
+                        "SPG99_POSTGRES_BUILDS",
+                        SourceServer.shared(StockBuilds.TESTED).builds()),
+                arguments);
     }
 
     private static void assertSame(Connection expected, Connection actual) throws SQLException {
@@ -83,7 +87,7 @@ class ExportIT {
 
     @Test
     void givenEveryKindOfObject_whenExported_thenAnImportAndStockPgRestoreGiveTheSameAgain() throws Exception {
-        SourceServer source = SourceServer.shared(17);
+        SourceServer source = SourceServer.shared(StockBuilds.TESTED);
         RichSchema.create(source, "leaving");
         run("db", "import", cli.name("leaving"), "--from", source.dsn("leaving"))
                 .good();
@@ -107,7 +111,7 @@ class ExportIT {
         assertTrue(imported.err().contains("Every table has as many rows"), imported::toString);
         try (Connection original = source.connect("leaving");
                 Connection returned = cli.connect("returned");
-                SourceServer stock = SourceServer.start(17)) {
+                SourceServer stock = SourceServer.start(StockBuilds.TESTED)) {
             assertSame(original, returned);
 
             for (JsonNode role : new ObjectMapper().readTree(exported.out()).get("roles")) {
@@ -127,8 +131,8 @@ class ExportIT {
     }
 
     private static String pgRestore(String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(
-                List.of(StockBuilds.programs(17).resolve("pg_restore").toString()));
+        List<String> command = new ArrayList<>(List.of(
+                StockBuilds.programs(StockBuilds.TESTED).resolve("pg_restore").toString()));
         command.addAll(List.of(arguments));
         return Programs.run(command, Map.of(), "", Limits.HANG);
     }
@@ -178,7 +182,7 @@ class ExportIT {
 
     /** Returns an export whose pg_dump has begun, and takes as long as that of a large database. */
     private Cli.Running startStalledExport(String name, Path file) throws IOException {
-        Path real = StockBuilds.programs(17);
+        Path real = StockBuilds.programs(StockBuilds.TESTED);
         Path bin = Files.createDirectories(directory.resolve("builds/slow/bin"));
         Files.createSymbolicLink(bin.resolve("pg_restore"), real.resolve("pg_restore"));
         Path program = Files.writeString(bin.resolve("pg_dump"), """

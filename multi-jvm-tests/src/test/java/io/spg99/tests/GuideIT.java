@@ -71,7 +71,7 @@ class GuideIT {
             assumeTrue(Program.succeeds(program, "--version"), program + " is not installed");
         }
         assumeTrue(Files.exists(InstalledTools.directory("bin").resolve("pg_dump")), "needs pg_dump: run .ci/install");
-        stock = SourceServer.start(17, "wal_level=logical");
+        stock = SourceServer.start(StockBuilds.TESTED, "wal_level=logical");
         client = new ResidentClient(calls);
     }
 

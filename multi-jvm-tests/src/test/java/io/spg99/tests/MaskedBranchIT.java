@@ -268,7 +268,7 @@ class MaskedBranchIT {
     /** Returns the dump as SQL. */
     private String export(String name) throws Exception {
         branches.execute(name, "GRANT analyst TO CURRENT_USER WITH INHERIT TRUE");
-        SourceServer stock = SourceServer.shared(17);
+        SourceServer stock = SourceServer.shared(StockBuilds.TESTED);
         String dump = directory.resolve("masked.dump").toString();
         cli.run("point", "create", cli.name(name), "exported").good();
         cli.run(

@@ -95,7 +95,7 @@ class PostgresBuildsIT {
         Path newer = FileTree.makeOpen(directory.resolve("newer"));
         FileTree.link(eighteen, newer.resolve("18"));
         environment = Map.of(BuildDirectories.VARIABLE, builds + ":" + newer);
-        dev = DevProcess.start(directory.resolve("data"), environment);
+        dev = DevProcess.start(directory.resolve("data"), environment, StockBuilds.DEFAULT_17);
         create("{\"name\":\"words\"}");
         create("{\"name\":\"sorted\",\"locale\":\"en-US\"}");
 
@@ -351,7 +351,7 @@ class PostgresBuildsIT {
         Path hidden = Files.move(entry, builds.resolve(".hidden"));
         try {
             String report = recovery.recover("--yes", "--force");
-            dev = DevProcess.start(data, environment);
+            dev = DevProcess.start(data, environment, StockBuilds.DEFAULT_17);
 
             assertTrue(report.matches("(?s).*demo/preview [^\\n]* WAITS: [^\\n]*build " + added + ".*"), report);
             awaitProblem(true);

@@ -84,8 +84,8 @@ class ShadowsIT {
     @Test
     void givenShadows_whenExportedAndImported_thenNoneIsUsed(@TempDir Path directory) throws Exception {
         Cli cli = new Cli(dev);
-        Map<String, String> builds =
-                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        Map<String, String> builds = Map.of(
+                "SPG99_POSTGRES_BUILDS", SourceServer.shared(StockBuilds.TESTED).builds());
         String file = directory.resolve("app.dump").toString();
 
         cli.run(builds, "db", "export", tenant.name() + "/app", file).good();

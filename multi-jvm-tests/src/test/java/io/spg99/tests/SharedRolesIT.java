@@ -616,8 +616,8 @@ class SharedRolesIT {
                 "CREATE USER web PASSWORD 'pw' IN ROLE readers",
                 "CREATE DATABASE shop OWNER web");
         assertEquals(OK, as("web", "pw", "shop", "CREATE TABLE item AS SELECT 7", "GRANT SELECT ON item TO readers"));
-        Map<String, String> programs =
-                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        Map<String, String> programs = Map.of(
+                "SPG99_POSTGRES_BUILDS", SourceServer.shared(StockBuilds.TESTED).builds());
         String file = directory.resolve("shop.dump").toString();
         Cli cli = new Cli(dev);
 

@@ -73,8 +73,8 @@ class SortedTextIT {
         assertEquals("t", databases.query("sorted.read", "SELECT pg_is_in_recovery()"));
         assertSorted("sorted.read", "word");
 
-        Map<String, String> programs =
-                Map.of("SPG99_POSTGRES_BUILDS", SourceServer.shared(17).builds());
+        Map<String, String> programs = Map.of(
+                "SPG99_POSTGRES_BUILDS", SourceServer.shared(StockBuilds.TESTED).builds());
         String file = directory.resolve("sorted.dump").toString();
         String copy = cli.name("sorted_import");
         cli.run(programs, "db", "export", cli.name("sorted"), file).good();

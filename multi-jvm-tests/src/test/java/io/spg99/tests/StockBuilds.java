@@ -20,6 +20,12 @@ import java.util.Map;
  */
 public final class StockBuilds {
 
+    /** The major version that new databases get in this run. */
+    public static final int TESTED = Integer.getInteger("spg99.test.postgres", 17);
+
+    /** This option keeps a platform on 17 in every run, for tests of earlier releases and of the builds of 17. */
+    static final String DEFAULT_17 = "-Dspg99.lifecycle.default-postgres-version=17";
+
     private static final Map<Integer, Path> COPIES = new HashMap<>();
 
     private StockBuilds() {}

@@ -75,7 +75,7 @@ final class StockRoles implements AutoCloseable {
     private String tenantUser = "";
 
     StockRoles() throws IOException, SQLException {
-        server = SourceServer.start(17, "createrole_self_grant='set, inherit'", "autovacuum=off");
+        server = SourceServer.start(StockBuilds.TESTED, "createrole_self_grant='set, inherit'", "autovacuum=off");
         server.execute("template1", MODEL);
         server.execute(POSTGRES, "CREATE DATABASE control");
         superuser = server.connect("control");

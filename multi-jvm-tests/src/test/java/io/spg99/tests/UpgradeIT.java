@@ -99,7 +99,7 @@ class UpgradeIT {
         }
 
         Ledger later;
-        try (DevProcess dev = DevProcess.start(data)) {
+        try (DevProcess dev = DevProcess.start(data, StockBuilds.DEFAULT_17)) {
             later = fill(dev, "later");
             UpgradeSteps.execute(dev, "app", "CREATE TABLE added AS SELECT 7");
             for (String database : List.of("app", "later")) {
@@ -129,7 +129,7 @@ class UpgradeIT {
                         "cp", "-a", copy.toString(), data.resolve("objects").toString())
                 .start());
         new BucketRecovery(data).recover("--yes");
-        return DevProcess.start(data);
+        return DevProcess.start(data, StockBuilds.DEFAULT_17);
     }
 
     private void upgradeAndGoBack(String previous, UpgradeSteps... features) throws Exception {
@@ -146,7 +146,7 @@ class UpgradeIT {
             old.kill();
         }
         Ledger later;
-        try (DevProcess dev = DevProcess.start(data)) {
+        try (DevProcess dev = DevProcess.start(data, StockBuilds.DEFAULT_17)) {
             stopped.at(dev.jdbcUrl("stopped")).verify();
             killed.at(dev.jdbcUrl("killed")).verify();
             for (UpgradeSteps steps : features) {
@@ -185,14 +185,14 @@ class UpgradeIT {
         // That release has archived no WAL of so young a catalog.
         Exit early = Exit.of(recovery.startRecover("--check"));
         assertTrue(early.code() == 1 && early.output().contains("Earlier releases"), early.output());
-        try (DevProcess dev = DevProcess.start(data)) {
+        try (DevProcess dev = DevProcess.start(data, StockBuilds.DEFAULT_17)) {
             BucketRecovery.branch(dev, "killed", "preview");
             recovery.awaitCheck("demo/preview");
             recovery.destroy(dev);
         }
         recovery.recover("--yes", "--force");
         Exit.assertRefused(DevProcess.launchOtherBuild(previous, data), "another version");
-        try (DevProcess dev = DevProcess.start(data)) {
+        try (DevProcess dev = DevProcess.start(data, StockBuilds.DEFAULT_17)) {
             ledger.at(dev.jdbcUrl("killed")).verify();
             ledger.at(dev.jdbcUrl("preview")).verify();
         }

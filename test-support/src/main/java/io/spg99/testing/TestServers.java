@@ -52,10 +52,15 @@ public final class TestServers {
         }
     }
 
+    /** Returns the bundled build, whichever version the tests run on. */
+    public PostgresBinaries bundled() throws IOException {
+        return PostgresBinaries.unpack(root.resolve("binaries"));
+    }
+
     /** Returns the bundled build, or conda-forge's of another major version from {@code .ci/install}. */
     public PostgresBinaries binaries(PostgresMajor major) throws IOException {
         if (major == PostgresMajor.BUNDLED) {
-            return PostgresBinaries.unpack(root.resolve("binaries"));
+            return bundled();
         }
         Path installed = root.resolve("postgres-" + major);
         link("postgres-" + major, installed);

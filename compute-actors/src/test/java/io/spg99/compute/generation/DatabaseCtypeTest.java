@@ -26,7 +26,8 @@ class DatabaseCtypeTest {
 
     private static final String CTYPE = "SELECT datctype FROM pg_database WHERE datname = current_database()";
 
-    private static final String FOLDS = "SELECT to_tsvector('simple', 'ПРИВЕТ') @@ to_tsquery('simple', 'привет')";
+    /** From PostgreSQL 18 on, LC_CTYPE decides only where a word ends, and not the case of its letters. */
+    private static final String FOLDS = "SELECT to_tsvector('simple', '«ПРИВЕТ»') @@ to_tsquery('simple', 'привет')";
 
     private static final String RENEW = "SELECT * FROM spg99.renew_ctype()";
 

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Rule W8, inside one writer whose Safekeepers come and go. */
+@AlsoOnPostgres18
 class GuardTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -30,9 +30,9 @@ class InstalledExtensionsTest {
     private final Path home;
 
     InstalledExtensionsTest() throws Exception {
-        database = new TestDatabase(KIT);
+        database = TestDatabase.onBundledBuild(KIT);
         home = database.platform.directory("installed");
-        FileTree.link(database.platform.binaries().home(), home);
+        FileTree.link(database.binaries.home(), home);
         for (String name : List.of("vector", "chosen", "other")) {
             Path extensions = home.resolve("share/postgresql/extension");
             Files.writeString(extensions.resolve(name + ".control"), "default_version = '1'\nrelocatable = true");

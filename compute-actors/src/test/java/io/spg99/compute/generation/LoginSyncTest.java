@@ -116,7 +116,7 @@ class LoginSyncTest {
         execute("ALTER USER a VALID UNTIL 'infinity'");
         assertEquals(Optional.empty(), login("a").validUntil());
         List<String> warnings = execute("ALTER USER a PASSWORD 'md5" + "0".repeat(32) + "'");
-        assertTrue(warnings.getFirst().startsWith("role \"a\" cannot log in"), warnings::toString);
+        assertTrue(warnings.getLast().startsWith("role \"a\" cannot log in"), warnings::toString);
         assertLogins("");
     }
 

@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -29,6 +31,7 @@ import org.postgresql.core.BaseConnection;
 import org.postgresql.jdbc.PreferQueryMode;
 
 /** What a generation tells of what its clients do: their log, their statements. */
+@AlsoOnPostgres18
 class LookInsideTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
@@ -140,6 +143,19 @@ class LookInsideTest {
         assertFalse(log.toString().contains("secret"), log::toString);
     }
 
+    @Test
+    void givenASession_whenItsProcessIsKilled_thenTheLogSaysSo() throws Exception {
+        TestDatabase.Run generation = database.start(2);
+        try (Connection client = database.connect(generation.configured().writer())) {
+            long process = Long.parseLong(ask(client, "SELECT pg_backend_pid()"));
+
+            ProcessHandle.of(process).orElseThrow().destroyForcibly();
+
+            String log = log(said(generation, GenerationEvent.Ended.class)).toString();
+            assertTrue(log.contains("(PID " + process + ") was terminated by signal 9"), log);
+        }
+    }
+
     /** Otherwise PgJDBC refuses an unterminated string itself, and sends several statements one by one. */
     private static void runUnparsed(Connection client, String text) throws SQLException {
         client.unwrap(BaseConnection.class).getQueryExecutor().setPreferQueryMode(PreferQueryMode.SIMPLE);
@@ -153,6 +169,8 @@ class LookInsideTest {
     void givenVeryLongStatements_whenTheyAreCounted_thenOnlyTheirBeginningsAreKept() throws Exception {
         String padding = "ä".repeat(200_000);
         String comment = "/* " + padding + " */";
+        // PostgreSQL 18 shows a list of constants as one, and identifies a table by its name.
+        boolean on17 = database.binaries.major() == PostgresMajor.V17;
         TestDatabase.Run generation = database.start(2);
         WriterAddress writer = generation.configured().writer();
         try (Connection client = database.connect(writer)) {
@@ -164,15 +182,20 @@ class LookInsideTest {
             run(client, "SELECT id AS late " + comment + " FROM note WHERE id = -1");
             runUnparsed(client, "SELECT; SELECT 1 AS second, - " + comment + " 2, 3; SELECT");
             run(client, "SELECT id AS many FROM note WHERE id IN (" + "-1,2,'3',".repeat(3000) + "4)");
+            run(client, "SELECT id AS listed FROM note WHERE id IN (" + "1,".repeat(9000) + "2) AND body <> 'secret'");
+            run(client, "SELECT id AS lists FROM note WHERE " + "id IN (1,2) OR ".repeat(1000) + "body = 'secret'");
             run(client, "PREPARE whole AS SELECT id AS prepared " + comment + " FROM note WHERE id < 0");
             assertEquals("-1", ask(client, "EXECUTE whole"));
-            // Each new table makes a new entry of the same text.
+            // On 17, each new table makes a new entry of the same text.
             for (int table = 0; table < 5; table++) {
                 run(client, "DROP TABLE note; CREATE TABLE note (id int); EXECUTE whole");
             }
 
             assertEquals("t", ask(client, "SELECT max(octet_length(query)) <= 8192 FROM pg_stat_statements"));
-            assertEquals("6", ask(client, "SELECT count(*) FROM pg_stat_statements WHERE query LIKE 'PREPARE whole%'"));
+            assertEquals("0", ask(client, "SELECT count(*) FROM pg_stat_statements WHERE query LIKE '%secret%'"));
+            assertEquals(
+                    on17 ? "6" : "1",
+                    ask(client, "SELECT count(*) FROM pg_stat_statements WHERE query LIKE 'PREPARE whole%'"));
         }
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         List<GenerationEvent> said = said(generation, GenerationEvent.Ended.class);
@@ -181,15 +204,21 @@ class LookInsideTest {
                 "INSERT INTO note VALUES ($1, $2) RETURNING id",
                 figures(said, "INSERT").text());
         assertEquals("SELECT $1 AS second, $2, $3", figures(said, "AS second").text());
+        for (String list : List.of("many", "listed")) {
+            String beginning = "SELECT id AS " + list + " FROM note WHERE id IN ($1";
+            StatementFigures figures = figures(said, beginning + (on17 ? ",$2,$3," : " /*, ... */)"));
+            assertEquals(1, figures.calls(), list);
+            assertEquals(on17, figures.text().length() == 1001, figures.text());
+        }
         for (String beginning : List.of(
                 "CREATE TABLE note (id int, body text) /* ää",
                 "SELECT id AS plain /* ää",
                 "SELECT $1 AS early, /* ää",
                 "SELECT id AS late /* ää",
-                "SELECT id AS many FROM note WHERE id IN ($1,$2,$3,",
+                "SELECT id AS lists FROM note WHERE id IN ($1",
                 "PREPARE whole AS SELECT id AS prepared /* ää")) {
             StatementFigures figures = figures(said, beginning);
-            assertEquals(1, figures.calls(), beginning);
+            assertEquals(!on17 && beginning.startsWith("PREPARE") ? 6 : 1, figures.calls(), beginning);
             assertEquals(1001, figures.text().length(), beginning);
         }
     }

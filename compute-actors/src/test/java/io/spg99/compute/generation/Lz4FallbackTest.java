@@ -36,7 +36,7 @@ class Lz4FallbackTest {
 
     @BeforeAll
     static void start() throws Exception {
-        database = new TestDatabase(KIT);
+        database = TestDatabase.onBundledBuild(KIT);
         generation = database.start(2);
         writer = generation.configured().writer();
     }

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server runs all tests. Its profile is smaller than L1, so that they reach the limit soon. */
+@AlsoOnPostgres18
 class MemoryLimitTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.postgresql.util.PSQLException;
 
 /** What the owner of a database may do that PostgreSQL leaves to superusers, and how he is kept from being one. */
+@AlsoOnPostgres18
 class OwnerTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();
@@ -147,9 +149,14 @@ class OwnerTest {
             }
             PSQLException unknown = assertThrows(PSQLException.class, () -> run(owner, "CREATE EXTENSION nosuch"));
             assertFalse(String.valueOf(unknown.getMessage()).contains("/"), unknown.getMessage());
-            // The bundled PL/Perl needs the library of Perl 5.26, which current systems lack.
             String perl = failure(owner, "CREATE EXTENSION plperl");
-            assertTrue(perl.contains("library \"plperl.so\"") && perl.contains("operator must install"), perl);
+            // The bundled PL/Perl needs the library of Perl 5.26, which current systems lack. conda-forge has no
+            // PL/Perl.
+            assertTrue(
+                    database.binaries.isInstalled()
+                            ? perl.contains("is not available")
+                            : perl.contains("library \"plperl.so\"") && perl.contains("operator must install"),
+                    perl);
             assertFalse(perl.contains("/"), perl);
             assertTrue(failure(owner, "DROP DATABASE app").contains("Connect to another database"));
             assertTrue(failure(owner, "CREATE TABLE t () TABLESPACE fast").contains("--no-tablespaces"));

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
 /** What a server with logical replication allows and refuses by itself, without the Gateway's checks. */
+@AlsoOnPostgres18
 class SlotRightsTest {
 
     private static final ActorTestKit KIT =

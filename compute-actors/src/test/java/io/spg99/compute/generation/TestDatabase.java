@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.compute.testing.TestPlatform;
@@ -14,6 +15,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.TestServers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +42,7 @@ final class TestDatabase {
     PostgresBinaries binaries = platform.binaries();
     final ActorTestKit kit;
     final String id = "db-" + UUID.randomUUID().toString().substring(0, 8);
+    private final BaseImages images;
     final String image;
     final TimelineBase base;
     final Path run;
@@ -63,12 +66,30 @@ final class TestDatabase {
     }
 
     TestDatabase(ActorTestKit kit, String name, String role, String runDirectory) throws IOException {
+        this(
+                kit,
+                name,
+                role,
+                runDirectory,
+                TestPlatform.shared().images(),
+                TestPlatform.shared().images().ensure());
+    }
+
+    /** The standard build of this database's node is the bundled one. */
+    TestDatabase(ActorTestKit kit, BaseImages images, String image) throws IOException {
+        this(kit, "app", "tnt_test", "run", images, image);
+        binaries = TestServers.shared().bundled();
+    }
+
+    private TestDatabase(
+            ActorTestKit kit, String name, String role, String runDirectory, BaseImages images, String image)
+            throws IOException {
         this.kit = kit;
         this.name = name;
         this.role = role;
-        image = platform.images().ensure();
-        base = platform.images()
-                .newBase(new TimelineId(UUID.randomUUID().toString().replace("-", "")));
+        this.images = images;
+        this.image = image;
+        base = images.newBase(image, new TimelineId(UUID.randomUUID().toString().replace("-", "")));
         run = platform.directory(runDirectory);
         history = base.history();
         end = base.end();
@@ -80,6 +101,12 @@ final class TestDatabase {
 
     TestDatabase(ActorTestKit kit) throws IOException {
         this(kit, "app", "tnt_test");
+    }
+
+    /** Returns a database on the bundled build, whichever version the other tests run on. */
+    static TestDatabase onBundledBuild(ActorTestKit kit) throws IOException {
+        BaseImages images = TestPlatform.shared().bundledImages();
+        return new TestDatabase(kit, images, images.ensure());
     }
 
     record Serving(WriterAddress writer, Map<String, Duration> phases) {}
@@ -186,7 +213,7 @@ final class TestDatabase {
         ComputeNode node = new ComputeNode(
                 binaries,
                 platform.user(),
-                platform.images(),
+                images,
                 run,
                 identity,
                 wal,

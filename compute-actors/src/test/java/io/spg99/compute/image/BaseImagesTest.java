@@ -99,8 +99,7 @@ class BaseImagesTest {
     @Test
     void givenImageInObjectStorage_whenAnotherNodeNeedsIt_thenItComesFromThereWithoutInitdb() throws Exception {
         String key = platform.images().ensure();
-        PostgresBinaries broken = new PostgresBinaries(
-                Path.of("/nonexistent"), platform.binaries().version());
+        PostgresBinaries broken = withoutPrograms(platform.binaries());
         try (BaseImages other = new BaseImages(
                 broken,
                 platform.user(),
@@ -140,8 +139,7 @@ class BaseImagesTest {
         System.setProperty(PREPARED, directory.toString());
         try {
             byte[] made = ensure(platform.binaries());
-            byte[] again = ensure(new PostgresBinaries(
-                    Path.of("/nonexistent"), platform.binaries().version()));
+            byte[] again = ensure(withoutPrograms(platform.binaries()));
             assertArrayEquals(made, again);
             try (Stream<Path> files = Files.list(directory.resolve("images"))) {
                 assertEquals(1, files.count());
@@ -391,5 +389,9 @@ class BaseImagesTest {
         assertTrue(assertThrows(IOException.class, () -> PgControl.read(pgdata))
                 .toString()
                 .contains("version"));
+    }
+
+    private static PostgresBinaries withoutPrograms(PostgresBinaries real) {
+        return new PostgresBinaries(Path.of("/nonexistent"), real.version(), real.layout(), real.build());
     }
 }

@@ -20,6 +20,7 @@ public final class TestPlatform {
     private final TestServers servers = TestServers.shared();
     private final ObjectStore objects;
     private final BaseImages images;
+    private final BaseImages bundledImages;
     private final TlsIdentity compute;
     private final TlsIdentity safekeeper;
     private final TlsIdentity gateway;
@@ -33,6 +34,9 @@ public final class TestPlatform {
             Path root = servers.directory("platform");
             objects = new LocalObjectStore(root.resolve("objects"));
             images = new BaseImages(servers.binaries(), servers.user(), objects, root.resolve("images"));
+            bundledImages = servers.binaries().equals(servers.bundled())
+                    ? images
+                    : new BaseImages(servers.bundled(), servers.user(), objects, root.resolve("bundled-images"));
             TestCa authority = new TestCa(root.resolve("tls"));
             compute = authority.issue(TlsIdentity.COMPUTE);
             safekeeper = authority.issue(TlsIdentity.SAFEKEEPER);
@@ -61,6 +65,10 @@ public final class TestPlatform {
 
     public BaseImages images() {
         return images;
+    }
+
+    public BaseImages bundledImages() {
+        return bundledImages;
     }
 
     public TlsIdentity compute() {

@@ -24,6 +24,7 @@ import io.spg99.testing.rules.Slow;
 import io.spg99.tests.FirstColumn;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
+import io.spg99.tests.StockBuilds;
 import io.spg99.tests.cluster.MachineLosses.Loss;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.ledger.PgbenchLedger;
@@ -290,6 +291,7 @@ class ClusterIT {
     }
 
     private void backAndForth(String release, boolean lacksBranches) throws Exception {
+        assumeTrue(StockBuilds.TESTED == 17, "earlier releases cannot join a cluster that has databases on 18");
         restartAll(Optional.of(release), lacksBranches, Set.of(GOING));
         String written = "rolling" + restarts;
         // The Gateways of still earlier builds do not wait for transactions.

@@ -67,7 +67,7 @@ class DeclarationsTest {
                 assertThrows(IOException.class, () -> shell(CHECK.toString(), serverHeaders, directory.toString()));
 
         assertTrue(
-                String.valueOf(failure.getMessage()).contains("offset of Port.user_name: declared=320 PostgreSQL=328"),
+                failure.toString().contains("offset of struct Port.user_name: declared=320 PostgreSQL=328"),
                 failure.getMessage());
     }
 }

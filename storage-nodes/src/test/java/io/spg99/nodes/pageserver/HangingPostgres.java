@@ -26,7 +26,7 @@ final class HangingPostgres {
                 String.valueOf(program.getParent()),
                 real.layout().libraries(),
                 real.layout().shared());
-        return new PostgresBinaries(real.home(), real.version(), layout);
+        return new PostgresBinaries(real.home(), real.version(), layout, real.build());
     }
 
     /** The process that hangs in this data directory, once it has started. */

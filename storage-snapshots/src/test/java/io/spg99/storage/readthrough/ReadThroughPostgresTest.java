@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +42,7 @@ import org.slf4j.LoggerFactory;
 /** Stock PostgreSQL over a directory that holds only what it must have to start; all else is read through. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@AlsoOnPostgres18
 class ReadThroughPostgresTest {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReadThroughPostgresTest.class);

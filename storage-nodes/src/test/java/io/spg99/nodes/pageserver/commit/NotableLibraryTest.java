@@ -16,6 +16,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.RunningPostgres;
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The library in a real server, and the decoding of the WAL that this server writes. */
+@AlsoOnPostgres18
 class NotableLibraryTest {
 
     private static final int SEGMENT_SIZE = 1 << 20;

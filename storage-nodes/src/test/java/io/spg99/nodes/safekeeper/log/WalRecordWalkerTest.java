@@ -4,8 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.wal.Lsn;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.EnumSet;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -110,6 +113,27 @@ class WalRecordWalkerTest {
                 assertTrue(
                         !walker.recordEnd().isAfter(wal.start().plus(flipped)),
                         "seed=" + seed + " flipped=" + wal.start().plus(flipped) + " end=" + walker.recordEnd());
+            }
+        }
+    }
+
+    @Test
+    void givenWalOfAnyMajorVersion_whenWalked_thenItIsAcceptedUntilAPageHasAnotherVersion() throws Exception {
+        FakeWal wal = FakeWal.begin().records(new Random(5), 150);
+        for (PostgresMajor major : PostgresMajor.ALL) {
+            ByteBuffer bytes = ByteBuffer.wrap(wal.bytes().clone()).order(ByteOrder.LITTLE_ENDIAN);
+            for (int page = 0; page < bytes.limit(); page += 8192) {
+                bytes.putShort(page, (short) major.walMagic());
+            }
+            WalRecordWalker walker = walker(wal);
+            walker.accept(bytes.duplicate());
+            assertEquals(wal.end(), walker.recordEnd(), "major=" + major);
+
+            for (PostgresMajor other : EnumSet.complementOf(EnumSet.of(major))) {
+                bytes.putShort(8192, (short) other.walMagic());
+                MalformedWalException refusal = assertThrows(
+                        MalformedWalException.class, () -> walker(wal).accept(bytes.duplicate()));
+                assertTrue(refusal.toString().contains("page magic"), refusal::toString);
             }
         }
     }

@@ -9,7 +9,6 @@ import io.spg99.storage.agent.Statements;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.postgres.Programs;
-import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Limits;
@@ -20,7 +19,6 @@ import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.NodeLogs;
 import io.spg99.tests.process.ReservedPorts;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +26,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -77,10 +76,9 @@ class MajorUpgradeIT {
         progress = reporter;
         directory = DevProcess.temporaryDirectory();
         data = directory.resolve("data");
-        environment = InstalledTools.withBothVersions(directory.resolve("builds"));
-        options =
-                new String[] {"--gateway-port", String.valueOf(ReservedPorts.next()), "-Dspg99.pageserver.retention=2s"
-                };
+        environment = new HashMap<>(InstalledTools.withBothVersions(directory.resolve("builds")));
+        environment.put("SPG99_SNAPSHOT_RETENTION", "3s");
+        options = new String[] {"--gateway-port", String.valueOf(ReservedPorts.next())};
         dev = DevProcess.start(data, environment, options);
         user = dev.user();
         password = dev.password();
@@ -168,22 +166,20 @@ class MajorUpgradeIT {
                 .close();
     }
 
-    /** Makes further snapshots until the one that the upgrade has made is deleted. */
-    private void collect(String database) {
+    /** The collector keeps the two newest snapshots, so after two more it deletes the one that the upgrade has made. */
+    private void collect(String database) throws IOException, SQLException {
         assertEquals(
                 200,
                 dev.api()
                         .call("PATCH", DATABASES + "/" + database, "{\"history_retention\": \"0\"}")
                         .status());
         SnapshotStore snapshots = snapshots(database);
-        Awaitility.await("the collection of the first snapshot")
-                .pollInterval(Duration.ofSeconds(1))
-                .ignoreException(FileNotFoundException.class)
-                .until(() -> {
-                    sql(database, "UPDATE account SET balance = balance");
-                    sleep(database);
-                    return snapshots.read(snapshots.names().getFirst()).generation() > TimelineBase.CREATION;
-                });
+        String first = snapshots.names().getFirst();
+        for (int snapshot = 0; snapshot < 2; snapshot++) {
+            sql(database, "UPDATE account SET balance = balance");
+            sleep(database);
+        }
+        await("the collection of the first snapshot", () -> !snapshots.names().contains(first));
     }
 
     private void recoverFromACopy() throws Exception {

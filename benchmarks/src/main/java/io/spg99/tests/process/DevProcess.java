@@ -66,7 +66,7 @@ public final class DevProcess implements AutoCloseable {
     /**
      * Starts {@code dev} without waiting; its output is on the process's standard output.
      *
-     * @param options of dev, or, with a leading {@code -D}, settings that override the configuration
+     * @param options of dev, or, with a leading {@code -D}, system properties of its JVM
      */
     public static Process launch(Path data, String... options) throws IOException {
         return launch(List.of(), data, Map.of(), options);

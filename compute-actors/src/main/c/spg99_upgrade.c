@@ -4,7 +4,8 @@
  * Only the private servers of an upgrade load it. There a superuser creates the tenant's objects again, and PostgreSQL
  * evaluates their constants, partition bounds and statistics. That reaches the tenant's code in two ways:
  *
- *  - It calls the tenant's functions. Each of them runs as its owner, under the restrictions of an index build.
+ *  - It calls the tenant's functions. Each of them runs as its owner, under the restrictions of an index build. In
+ *    pg_upgrade's server they cannot write, because the superuser would check new rows against the tenant's constraints.
  *  - It checks values against the constraints of domains, which can call any built-in function. So pg_upgrade's server
  *    hides each of those constraints as soon as it exists. UpgradeStatements.java makes them visible again.
  */
@@ -50,20 +51,25 @@ static Datum
 call_as_owner(FunctionCallInfo call)
 {
     PGFunction function = called;
+    const bool read_only = XactReadOnly;
+    bool restricted;
     Oid user;
     int context;
     int level;
     Datum result;
 
     GetUserIdAndSecContext(&user, &context);
-    if ((context & SECURITY_RESTRICTED_OPERATION) != 0 && !superuser())
+    restricted = (context & SECURITY_RESTRICTED_OPERATION) != 0 && !superuser();
+    if (restricted && (read_only || !IsBinaryUpgrade))
         return function(call);
-    SetUserIdAndSecContext(owner_of(call->flinfo->fn_oid),
+    SetUserIdAndSecContext(restricted ? user : owner_of(call->flinfo->fn_oid),
                            context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
     /* A setting that outlasted the call could change the meaning of the superuser's later statements. */
     level = NewGUCNestLevel();
+    XactReadOnly = read_only || IsBinaryUpgrade;
     result = function(call);
     AtEOXact_GUC(false, level);
+    XactReadOnly = read_only;
     SetUserIdAndSecContext(user, context);
     return result;
 }

@@ -13,7 +13,7 @@ WITH RECURSIVE unstable (type) AS (
         WHERE reltype >= 16384 AND attnum > 0 AND NOT attisdropped
     ) AS types (container, part) ON part = type
 ), relations AS (
-    SELECT c.oid, relkind, nspname, pg_catalog.format('%I.%I', nspname, relname) AS name
+    SELECT c.oid, relkind, nspname, relname, pg_catalog.format('%I.%I', nspname, relname) AS name
     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
     WHERE c.oid >= 16384 AND relpersistence <> 't'
 )
@@ -28,6 +28,11 @@ FROM relations JOIN pg_catalog.pg_inherits ON inhrelid = oid
     JOIN pg_catalog.pg_attribute child ON child.attrelid = inhrelid
     JOIN pg_catalog.pg_attribute parent ON parent.attrelid = inhparent AND parent.attname = child.attname
 WHERE parent.attnotnull AND NOT child.attnotnull
+UNION
+SELECT pg_catalog.format('the constraint %I of %s has the name that its column''s NOT NULL gets: validate or rename it',
+                         conname, name)
+FROM relations JOIN pg_catalog.pg_attribute ON attrelid = oid JOIN pg_catalog.pg_constraint ON conrelid = attrelid
+WHERE attnotnull AND contype = 'c' AND NOT convalidated AND conname = pg_catalog.format('%s_%s_not_null', relname, attname)
 UNION
 SELECT 'pg_upgrade skips the tables in the schema binary_upgrade: rename that schema'
 FROM relations WHERE nspname = 'binary_upgrade'

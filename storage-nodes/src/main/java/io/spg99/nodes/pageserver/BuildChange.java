@@ -122,14 +122,17 @@ record BuildChange(Connection tenant, String build) {
         try {
             return work.run();
         } catch (SQLException e) {
-            String state = Objects.requireNonNullElse(e.getSQLState(), "08");
-            if (TRANSIENT.stream().anyMatch(state::startsWith)) {
+            if (isTransient(e)) {
                 throw new IOException("a statement of the seal failed: " + e.getMessage(), e);
             }
             // The further lines can quote the tenant's data, which must not reach the journal.
-            String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse(state);
+            String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse(String.valueOf(e.getSQLState()));
             throw new SealRefusedException("a statement fails on the build %s: %s".formatted(build, reason), false);
         }
+    }
+
+    static boolean isTransient(SQLException error) {
+        return TRANSIENT.stream().anyMatch(Objects.requireNonNullElse(error.getSQLState(), "08")::startsWith);
     }
 
     void requireExtensions() throws SQLException, SealRefusedException {

@@ -31,6 +31,9 @@ record UpgradeStatements(String build, Duration limit) {
     private static final int MOST_LISTED = 100;
     private static final int MOST_OBSTACLES = 5;
 
+    /** This class of SQLSTATE includes damaged data. */
+    private static final String INTERNAL_ERRORS = "XX";
+
     /** Some minor releases store this option for every column, and others refuse it. */
     private static final String REMOVE_COLUMN_VERSIONS = """
             UPDATE pg_attribute SET attoptions = (SELECT array_agg(o) FROM unnest(attoptions) o WHERE o !~ '^pg_attver=')
@@ -53,6 +56,17 @@ record UpgradeStatements(String build, Duration limit) {
             FROM pg_extension JOIN pg_available_extensions e ON e.name = extname AND extversion <> default_version,
                 LATERAL (SELECT * FROM pg_available_extension_versions WHERE name = extname AND version = default_version) v
             ORDER BY oid""";
+
+    /**
+     * The script's grant on a wrapper records the tenant's own grants as initial ones. Dumps would then leave them out,
+     * and their roles could not be dropped.
+     */
+    private static final String CORRECT_INITIAL_PRIVILEGES = """
+            UPDATE pg_init_privs SET initprivs = ARRAY(
+                SELECT item FROM unnest(initprivs) item, aclexplode(ARRAY[item]) WHERE grantor = fdwowner)
+            FROM pg_foreign_data_wrapper w WHERE classoid = w.tableoid AND objoid = w.oid;
+            DELETE FROM pg_shdepend WHERE deptype = 'i' AND classid = 'pg_foreign_data_wrapper'::regclass AND refobjid NOT IN (
+                SELECT grantee FROM pg_init_privs, aclexplode(initprivs) WHERE classoid = classid AND objoid = objid)""";
 
     /** The library spg99_upgrade has hidden them. */
     private static final String SHOW_DOMAIN_CHECKS = "UPDATE pg_constraint SET contype = 'c' WHERE contype = 'h'";
@@ -116,6 +130,7 @@ record UpgradeStatements(String build, Duration limit) {
             for (String update : column(tenant, UPDATE_EXTENSIONS)) {
                 execute(tenant, update);
             }
+            execute(tenant, CORRECT_INITIAL_PRIVILEGES);
             execute(tenant, SHOW_DOMAIN_CHECKS);
 
             List<String> withLetters = column(tenant, script("letter-indexes.sql"));
@@ -125,13 +140,25 @@ record UpgradeStatements(String build, Duration limit) {
             }
             Set<String> rebuilt = change.adapt(outdated);
             for (String table : column(tenant, WITHOUT_STATISTICS)) {
-                // Like an index build, this evaluates expressions with the rights of the table's owner.
-                execute(tenant, "ANALYZE ONLY " + table);
+                analyze(tenant, table);
             }
             return withLetters.stream()
                     .filter(index -> !rebuilt.contains(index))
                     .limit(MOST_LISTED)
                     .toList();
+        }
+    }
+
+    /** Like an index build, this evaluates expressions with the rights of the table's owner. */
+    private static void analyze(Connection tenant, String table) throws SQLException {
+        try {
+            execute(tenant, "ANALYZE ONLY " + table);
+        } catch (SQLException e) {
+            // A table can lack statistics because such an expression has always failed, for example without its search
+            // path.
+            if (BuildChange.isTransient(e) || String.valueOf(e.getSQLState()).startsWith(INTERNAL_ERRORS)) {
+                throw e;
+            }
         }
     }
 

@@ -62,9 +62,11 @@ class MajorUpgradeTest {
                 SELECT concat_ws(' ', extname, extowner::regrole) FROM pg_extension
                 UNION ALL SELECT concat_ws(' ', oid, rolname) FROM pg_authid WHERE rolname !~ '^pg_'
                 UNION ALL SELECT concat_ws(' ', oid, datname, datistemplate, dathasloginevt, datacl) FROM pg_database
+                UNION ALL SELECT concat_ws(' ', tgrelid::regclass, tgfoid::regproc, tgenabled) FROM pg_trigger
+                UNION ALL SELECT r::text FROM pg_subscription_rel r
                 UNION ALL SELECT slot_name FROM pg_replication_slots
                 UNION ALL SELECT concat_ws(' ', pg_describe_object(classid, objid, 0), refobjid::regrole)
-                    FROM pg_shdepend WHERE deptype = 'o') AS facts (fact)""";
+                    FROM pg_shdepend WHERE deptype = 'o' OR refobjid = 'readers'::regrole) AS facts (fact)""";
 
     private static TestTimelines timelines;
     private static RedoWorker worker;
@@ -105,6 +107,7 @@ class MajorUpgradeTest {
                     tenant,
                     "CREATE TYPE language AS (configuration regconfig); CREATE TABLE texts (languages language[])",
                     "CREATE TABLE child () INHERITS (big); ALTER TABLE child ALTER i DROP NOT NULL",
+                    "ALTER TABLE notes ADD CONSTRAINT notes_title_not_null CHECK (title IS NOT NULL) NOT VALID",
                     "CREATE SCHEMA binary_upgrade CREATE TABLE skipped ()",
                     "CREATE VIEW slow AS SELECT query FROM pg_stat_statements");
             withObstacles = position(agent);
@@ -131,6 +134,14 @@ class MajorUpgradeTest {
                 agent,
                 "CREATE PUBLICATION everything FOR ALL TABLES",
                 "ALTER PUBLICATION everything OWNER TO " + TestTimelines.ROLE);
+        // A closed role has such a label, and a branch has such a subscription.
+        run(agent, """
+                INSERT INTO pg_shseclabel VALUES ('readers'::regrole, 'pg_authid'::regclass, 'spg99_closed', '');
+                INSERT INTO pg_subscription SELECT 90000, min(oid), '0/0', 'detached', 10, false, false, 'f', 'd',
+                    false, true, false, false, '', NULL, 'off', '{news}', 'any' FROM pg_database;
+                INSERT INTO pg_subscription_rel VALUES (90000, 'big'::regclass, 'd', NULL);
+                ALTER SUBSCRIPTION detached OWNER TO readers;
+                COMMENT ON SUBSCRIPTION detached IS 'It has no source.'""");
         // The agent adds these functions to the databases of the oldest images.
         run(agent, ClassPathText.read(ComputeNode.class, "ctype.sql"));
         // A replay would continue the sequence at a later value.
@@ -294,6 +305,7 @@ class MajorUpgradeTest {
                 upgrade(source, withObstacles, build),
                 "public.texts.languages has the type",
                 "public.child.i allows NULL",
+                "constraint notes_title_not_null",
                 "schema binary_upgrade",
                 "view public.slow");
         assertRefused(upgrade(source, withPrepared, build), "prepared transactions", "open");

@@ -4,6 +4,7 @@ CREATE EXTENSION pg_trgm;
 CREATE EXTENSION citext;
 CREATE EXTENSION pg_stat_statements;
 CREATE EXTENSION postgres_fdw;
+CREATE EXTENSION tsm_system_rows SCHEMA spg99;
 
 CREATE ROLE readers;
 CREATE ROLE "a reader" LOGIN PASSWORD 'secret' BYPASSRLS CONNECTION LIMIT 7 VALID UNTIL '2100-01-01' IN ROLE readers;
@@ -25,6 +26,12 @@ CREATE MATERIALIZED VIEW titles AS SELECT title FROM notes;
 ALTER MATERIALIZED VIEW titles OWNER TO pg_database_owner;
 CREATE VIEW generation AS SELECT generation FROM spg99.status;
 CREATE SERVER elsewhere FOREIGN DATA WRAPPER postgres_fdw;
+GRANT USAGE ON FOREIGN DATA WRAPPER postgres_fdw TO readers;
+CREATE TABLE unchecked (note int REFERENCES notes);
+ALTER TABLE unchecked DISABLE TRIGGER ALL;
+INSERT INTO unchecked VALUES (0);
+-- ANALYZE fails for this table.
+CREATE STATISTICS failing ON (1 / note) FROM unchecked;
 SELECT lo_from_bytea(70000, convert_to(body, 'UTF8')) FROM notes WHERE title = 'long';
 GRANT SELECT ON LARGE OBJECT 70000 TO readers;
 
@@ -57,6 +64,18 @@ CREATE TABLE computed (n int CHECK (n >= definer()), m int GENERATED ALWAYS AS (
 CREATE INDEX computed_n ON computed (unprivileged(n)) WHERE n >= definer();
 ANALYZE notes, parts;
 INSERT INTO computed VALUES (1), (2);
+-- pg_upgrade calls fills() before it adds the constraint, which a superuser would check against the new row.
+CREATE TABLE filled (n int);
+CREATE FUNCTION fill() RETURNS int LANGUAGE sql AS 'INSERT INTO public.filled VALUES (1) RETURNING n';
+CREATE FUNCTION fills() RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN public.fill();
+EXCEPTION WHEN read_only_sql_transaction THEN
+    RETURN 1;
+END $$;
+CREATE FUNCTION whole(filled) RETURNS bool RETURN true;
+ALTER TABLE filled ADD CHECK (whole(filled) AND NOT pg_has_role('spg99_agent', 'USAGE'));
+CREATE TABLE filling (f filled, n int, m int GENERATED ALWAYS AS (n + fills()) STORED);
 CREATE FUNCTION on_event() RETURNS event_trigger LANGUAGE plpgsql AS $$
 BEGIN
     ASSERT session_user <> 'spg99_agent', 'an event trigger fires for a superuser';

@@ -181,6 +181,10 @@ final class RestoreCommands {
         Json accepted = call.api().post(name.path() + "/restore", body);
         Json after = isOver(name, before, accepted) ? accepted : await(call, name, before, accepted);
         call.say("%s %s %s. %s".formatted(kind.done, name, target.apply(accepted.get("at")), undo));
+        if (!after.get(PostgresOptions.VERSION).equals(before.get(PostgresOptions.VERSION))) {
+            call.say("It now runs on PostgreSQL %s instead of %s."
+                    .formatted(after.text(PostgresOptions.VERSION), before.text(PostgresOptions.VERSION)));
+        }
         OperationCommands.sayLosses(call, after);
         BroughtBack.sentences(after).forEach(call::say);
         DatabaseSummary.print(

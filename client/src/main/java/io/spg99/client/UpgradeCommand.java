@@ -60,7 +60,7 @@ final class UpgradeCommand {
             report.items("obstacles")
                     .forEach(obstacle -> call.output().raw("Obstacle: " + Cells.message(obstacle.text()) + "\n"));
             report.items("losses")
-                    .forEach(loss -> call.output().raw("Loss: " + Cells.message(loss.text("message")) + "\n"));
+                    .forEach(loss -> call.output().raw("In an upgrade: " + Cells.message(loss.text("message")) + "\n"));
         } else {
             call.printOne(report);
         }

@@ -35,7 +35,7 @@ class UpgradeCommandTest {
         FakePlatform.Outcome outcome = run("'obstacles': ['one', 'two'], 'losses': [{'message': 'a slot'}]", "--check");
 
         assertEquals(1, outcome.exitCode());
-        assertEquals("Obstacle: one\nObstacle: two\nLoss: a slot\n", outcome.out());
+        assertEquals("Obstacle: one\nObstacle: two\nIn an upgrade: a slot\n", outcome.out());
     }
 
     @Test

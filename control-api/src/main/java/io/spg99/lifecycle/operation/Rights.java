@@ -8,6 +8,7 @@ import io.spg99.lifecycle.model.Protection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Applies the table in {@link Use}. The methods are pure, and throw {@link Refused}. */
 public final class Rights {
@@ -49,7 +50,8 @@ public final class Rights {
                 .toList();
         if (!missing.isEmpty()) {
             throw Refused.forbidden(
-                    "this API key lacks a permission: use one with " + String.join(", ", missing),
+                    "this API key lacks a permission: use one with "
+                            + needs.stream().map(Permission::word).sorted().collect(Collectors.joining(" and ")),
                     Map.of("missing", missing));
         }
     }

@@ -37,7 +37,9 @@ final class WaitQueue {
     }
 
     private static final SqlError WAKE_TIMEOUT = new SqlError(
-            "57P03", "the database did not become ready in time", "It may still be waking up. Retry in a few seconds.");
+            "57P03",
+            "the database did not become ready in time",
+            "It may still be waking up, or a restore or an upgrade may be running. Retry in a few seconds.");
     private static final SqlError FROZEN_TOO_LONG =
             new SqlError("57P03", "the database is moving to another writer", "Retry in a few seconds.");
     private static final SqlError PAUSED_TOO_LONG =

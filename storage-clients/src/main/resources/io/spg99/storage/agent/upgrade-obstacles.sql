@@ -43,5 +43,12 @@ FROM relations JOIN pg_catalog.pg_rewrite rule ON ev_class = relations.oid
     JOIN pg_catalog.pg_class statistics ON used.refclassid = statistics.tableoid AND used.refobjid = statistics.oid
     JOIN pg_catalog.pg_extension ON extname = statistics.relname AND extnamespace = statistics.relnamespace
 WHERE extname = 'pg_stat_statements' AND statistics.oid <> relations.oid
+UNION
+SELECT pg_catalog.format('the view %s uses %s.%s, which PostgreSQL 18 lacks: change or drop the view',
+                         name, attrelid::pg_catalog.regclass, attname)
+FROM relations JOIN pg_catalog.pg_rewrite rule ON ev_class = relations.oid
+    JOIN pg_catalog.pg_depend used ON used.classid = rule.tableoid AND used.objid = rule.oid
+    JOIN pg_catalog.pg_attribute ON attrelid = used.refobjid AND attnum = used.refobjsubid
+WHERE attrelid < 16384 AND attname ~ '^(wal_(write|sync)(_time)?|op_bytes|parent)$'
 ORDER BY 1
 LIMIT 200

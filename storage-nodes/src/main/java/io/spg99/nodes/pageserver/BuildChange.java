@@ -159,7 +159,11 @@ record BuildChange(Connection tenant, String build) {
         execute(tenant, TenantDatabase.REFRESH_COLLATION);
         for (String index : indexes) {
             // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
-            execute(tenant, "REINDEX INDEX " + index);
+            try {
+                execute(tenant, "REINDEX INDEX " + index);
+            } catch (SQLException e) {
+                throw new SQLException("REINDEX INDEX " + index + ": " + e.getMessage(), e.getSQLState(), e);
+            }
         }
         return indexes;
     }

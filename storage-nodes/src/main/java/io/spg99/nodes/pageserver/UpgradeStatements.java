@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
 record UpgradeStatements(String build, Duration limit) {
 
     private static final int MOST_LISTED = 100;
-    private static final int MOST_OBSTACLES = 5;
+    private static final int MOST_OBSTACLES = 10;
 
     /** This class of SQLSTATE includes damaged data. */
     private static final String INTERNAL_ERRORS = "XX";

@@ -109,6 +109,7 @@ class MajorUpgradeTest {
                     "CREATE TABLE child () INHERITS (big); ALTER TABLE child ALTER i DROP NOT NULL",
                     "ALTER TABLE notes ADD CONSTRAINT notes_title_not_null CHECK (title IS NOT NULL) NOT VALID",
                     "CREATE SCHEMA binary_upgrade CREATE TABLE skipped ()",
+                    "CREATE VIEW syncs AS SELECT wal_sync FROM pg_stat_wal",
                     "CREATE VIEW slow AS SELECT query FROM pg_stat_statements");
             withObstacles = position(agent);
             run(tenant, "BEGIN", "INSERT INTO texts DEFAULT VALUES", "PREPARE TRANSACTION 'open'");
@@ -121,7 +122,7 @@ class MajorUpgradeTest {
     private static void fill(Connection agent, Connection tenant) throws SQLException {
         run(
                 tenant,
-                "CREATE TABLE big (i int PRIMARY KEY, n int, v bytea) WITH (fillfactor = 90, autovacuum_enabled = off)",
+                "CREATE TABLE big (i int PRIMARY KEY, n int, v bytea) WITH (fillfactor = 50, autovacuum_enabled = off)",
                 "INSERT INTO big SELECT i, 0, sha512(i::text::bytea) FROM generate_series(1, 60000) i",
                 "ANALYZE big");
         publish(agent);
@@ -232,7 +233,7 @@ class MajorUpgradeTest {
         Sealed sealed = seal(request, countingSourceReads(read));
 
         long tableBytes = patched.file(bigFile).orElseThrow().size();
-        assertTrue(read.get() < tableBytes / 5, "read=" + read + " table=" + tableBytes);
+        assertTrue(read.get() < tableBytes / 9, "read=" + read + " table=" + tableBytes);
         assertTrue(Origin.read(timelines.objects, request.timeline())
                 .orElseThrow()
                 .first()
@@ -307,7 +308,8 @@ class MajorUpgradeTest {
                 "public.child.i allows NULL",
                 "constraint notes_title_not_null",
                 "schema binary_upgrade",
-                "view public.slow");
+                "view public.slow",
+                "public.syncs uses pg_stat_wal.wal_sync");
         assertRefused(upgrade(source, withPrepared, build), "prepared transactions", "open");
     }
 

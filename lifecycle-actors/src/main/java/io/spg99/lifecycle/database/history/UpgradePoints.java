@@ -43,6 +43,8 @@ final class UpgradePoints {
 
     static boolean includes(Existing database, RestorePoint point) {
         return database.timelines().former().stream()
+                // A user can give the name to a later point.
+                .filter(former -> !point.createdAt().isAfter(former.until()))
                 .flatMap(former -> former.replacement().upgrade().stream())
                 .anyMatch(upgrade -> upgrade.restorePoint().equals(point.name()));
     }

@@ -62,7 +62,7 @@ class NodeFileTest {
                     spg99.control.port = 84430                      | must be a port
                     spg99.lifecycle.lifecycle-actions = off         | enabled or disabled
                     spg99.lifecycle.default-idle-timeout = 500ms    | from 1 second
-            spg99.lifecycle.default-postgres-version = 16   | must be 17 or 18
+                    spg99.lifecycle.default-postgres-version = 16   | must be 17 or 18
                     address.advertise = wal.example                 | did you mean spg99.address.advertise?
                     """)
     void givenALineThatWouldBeMisread_whenRead_thenItIsNamed(String line, String hint) throws IOException {

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 class DatabaseUpgradeTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);
-    private static final Instant AT = new MutableClock().instant();
+    private static final Instant AT = Instant.parse("2026-11-22T10:00:00Z");
     private static final Optional<String> BUILD = Optional.of("18-icu");
     private static final String IMAGE_OF_18 = "pg18.6-of-18-icu";
     private static final Lsn END = Samples.BASE.end().plus(5000);

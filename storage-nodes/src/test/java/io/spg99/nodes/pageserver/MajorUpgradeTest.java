@@ -98,6 +98,8 @@ class MajorUpgradeTest {
                 Connection tenant = source.connect()) {
             run(tenant, AS_TENANT);
             fill(agent, tenant);
+            bigFile = ask(agent, "SELECT pg_relation_filepath('big')");
+            patched = publish(agent);
             dump = dump(source);
             owners = ask(agent, OWNERS);
             upgradable = position(agent);
@@ -147,8 +149,6 @@ class MajorUpgradeTest {
         run(agent, ClassPathText.read(ComputeNode.class, "ctype.sql"));
         // A replay would continue the sequence at a later value.
         run(tenant, "SELECT setval('notes_id_seq', 500)");
-        bigFile = ask(agent, "SELECT pg_relation_filepath('big')");
-        patched = publish(agent);
     }
 
     private static Manifest publish(Connection agent) throws SQLException {

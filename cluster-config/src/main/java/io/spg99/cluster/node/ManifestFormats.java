@@ -2,7 +2,6 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.ConfigException;
 import io.spg99.lifecycle.catalog.Feature;
-import io.spg99.lifecycle.catalog.Format;
 import io.spg99.storage.snapshot.ManifestFormat;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,8 +26,8 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
 
     private static final String READS_VERSION_2 = Feature.HISTORY.format().role();
 
-    /** A repair records no version of the catalog, because an older program can still run on its objects. */
-    static final String READS_FORMAT_10 = Format.V10.role();
+    /** This format needs no version of the catalog, because an older program can still run on its objects. */
+    static final String READS_FORMAT_10 = "reads-format-10";
 
     /** An older member that has left may only be restarting. */
     static final Duration RESTART_TIME = Duration.ofMinutes(10);

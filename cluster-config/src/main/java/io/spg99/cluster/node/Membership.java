@@ -138,6 +138,7 @@ final class Membership {
             Zones.configured(common).map(Zones::role).ifPresent(roles::add);
         }
         Stream.of(Format.values()).map(Format::role).forEach(roles::add);
+        roles.add(ManifestFormats.READS_FORMAT_10);
         if (settings.roles().contains(Role.COMPUTE)) {
             roles.add(ShardedDatabases.NAMES_CLIENTS);
         }

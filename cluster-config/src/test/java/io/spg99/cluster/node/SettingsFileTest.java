@@ -80,6 +80,7 @@ class SettingsFileTest {
                         "reads-format-7",
                         "reads-format-8",
                         "reads-format-9",
+                        "reads-format-11",
                         "reads-format-10"),
                 all.getStringList("pekko.cluster.roles"));
     }

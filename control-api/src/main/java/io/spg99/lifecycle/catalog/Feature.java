@@ -28,8 +28,8 @@ public record Feature(String name, Format format) {
     public static final Feature TENANT_LOCALE = new Feature("a tenant's locale", Format.V8);
 
     public static final Feature PATCHES = new Feature("patches in snapshots", Format.V9);
-    public static final Feature POSTGRES_18 = new Feature("PostgreSQL 18", Format.V10);
-    public static final Feature CHOSEN_BUILD = new Feature("the choice of a new database's build", Format.V10);
+    public static final Feature POSTGRES_18 = new Feature("PostgreSQL 18", Format.V11);
+    public static final Feature CHOSEN_BUILD = new Feature("the choice of a new database's build", Format.V11);
 
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);

@@ -27,7 +27,7 @@ public enum Format {
     /** A node without it would take a manifest with patches for damaged. */
     V9(9, "reads-format-9", 16),
     /** A node without it would refuse the WAL of PostgreSQL 18, and would ignore the build of a new database. */
-    V10(10, "reads-format-10", 17);
+    V11(11, "reads-format-11", 17);
 
     private final int number;
     private final String role;

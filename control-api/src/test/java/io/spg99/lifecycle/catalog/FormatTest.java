@@ -28,8 +28,8 @@ class FormatTest {
                         "reads-format-7 13",
                         "reads-format-8 15",
                         "reads-format-9 16",
-                        "reads-format-10 17"),
-                Stream.of(3, 5, 6, 7, 8, 9, 10)
+                        "reads-format-11 17"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());
@@ -69,7 +69,7 @@ class FormatTest {
                         Set.of("SHARED_ROLES", "TENANT_LOCALE"),
                         Format.V9,
                         Set.of("PATCHES"),
-                        Format.V10,
+                        Format.V11,
                         Set.of("POSTGRES_18", "CHOSEN_BUILD")),
                 features);
     }

@@ -158,13 +158,13 @@ class PostgresVersionsTest {
                         .json()
                         .path("postgres_versions")
                         .toString());
-        assertFalse(get(SERVICES.catalog().requires(Format.V10)));
+        assertFalse(get(SERVICES.catalog().requires(Format.V11)));
 
         installBothVersions();
         assertEquals(
                 18,
                 send(201, "PUT", "first", "{}").json().path("postgres_version").intValue());
-        assertTrue(get(SERVICES.catalog().requires(Format.V10)));
+        assertTrue(get(SERVICES.catalog().requires(Format.V11)));
     }
 
     @Test

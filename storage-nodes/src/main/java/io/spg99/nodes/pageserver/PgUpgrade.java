@@ -138,6 +138,8 @@ final class PgUpgrade implements AutoCloseable {
                 max_locks_per_transaction = %d
                 max_replication_slots = 24
                 jit = off
+                # pg_upgrade analyzes the two databases of initdb, of which we keep neither.
+                default_statistics_target = 1
                 fsync = off
                 full_page_writes = off
                 wal_init_zero = off

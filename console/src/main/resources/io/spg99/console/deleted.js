@@ -3,10 +3,11 @@
 import { html, nothing } from 'lit-html';
 import { NAME } from './actions.js';
 import { addressOf, get, pathOf, post, remove } from './api.js';
+import { askByName } from './confirming.js';
 import { ago, moment, size } from './format.js';
 import * as live from './live.js';
 import { holder, may } from './rights.js';
-import { ask, askByName, attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, attempt, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-deleting.js';
 

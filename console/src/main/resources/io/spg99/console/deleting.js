@@ -1,9 +1,10 @@
 // The dialog that deletes a database.
 
 import { get, pathOf, remove } from './api.js';
+import { askByName } from './confirming.js';
 import { moment } from './format.js';
 import { spanText } from './history-texts.js';
-import { askByName, say } from './ui.js';
+import { say } from './ui.js';
 import { t } from './words.js';
 import './words-deleting.js';
 

@@ -2,9 +2,10 @@
 
 import { html, nothing } from 'lit-html';
 import { post, remove } from './api.js';
+import { askByName } from './confirming.js';
 import { ago, count, moment, size } from './format.js';
 import { mayManageNodes } from './rights.js';
-import { ask, askByName, say } from './ui.js';
+import { ask, say } from './ui.js';
 import { hasText, language, t } from './words.js';
 
 /** @typedef {import('./types.js').ClusterNode} ClusterNode */

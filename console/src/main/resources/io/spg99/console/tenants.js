@@ -3,10 +3,11 @@
 import { html, nothing } from 'lit-html';
 import { NAME } from './actions.js';
 import { get, post, remove } from './api.js';
+import { askByName } from './confirming.js';
 import { moment } from './format.js';
 import * as live from './live.js';
 import { holder, may } from './rights.js';
-import { ask, askByName, attempt, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
+import { ask, attempt, copyButton, emptyView, failedView, loadingView, say, update } from './ui.js';
 import { t } from './words.js';
 import './words-access.js';
 

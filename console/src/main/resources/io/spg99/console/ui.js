@@ -171,32 +171,6 @@ export function ask({ title, view, action, dismiss = () => t(action ? 'cancel' :
   return draw;
 }
 
-/**
- * Asks for the name of what is to be deleted.
- *
- * @param {object} parts
- * @param {string} parts.title
- * @param {string} parts.hint
- * @param {string} parts.name
- * @param {string} [parts.action] text of the button
- * @param {() => Promise<void>} parts.work
- */
-export function askByName({ title, hint, name, action = t('delete'), work }) {
-  ask({
-    title,
-    action,
-    dangerous: true,
-    view: () => html`<p>${hint}</p>
-      <label>${t('name')}<input name="sure" autofocus autocomplete="off" spellcheck="false" pattern=${literally(name)} required /></label>`,
-    work: async () => work(),
-  });
-}
-
-/** @param {string} name as a pattern that only it matches */
-function literally(name) {
-  return name.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
-}
-
 /** @param {string} text */
 export function copyButton(text) {
   const copy = async () => {

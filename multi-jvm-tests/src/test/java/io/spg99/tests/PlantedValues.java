@@ -61,7 +61,7 @@ final class PlantedValues {
                     .filter(line -> line.contains("Bitmap Index Scan"))
                     .findFirst()
                     .orElseThrow();
-            if (!scan.contains("actual rows=0 ")) {
+            if (!scan.matches(".*actual rows=0(\\.00)? .*")) {
                 found.add("index of " + rows.substring(0, rows.indexOf(' ')));
             }
         }

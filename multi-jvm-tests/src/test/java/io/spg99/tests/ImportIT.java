@@ -319,7 +319,10 @@ class ImportIT {
         }
 
         assertUnfinished("killed", "running");
-        assertTrue(cli.run("db", "list").good().out().matches("(?s).*/killed +creating [^\n]* running\n.*"));
+        assertTrue(cli.run("db", "list")
+                .good()
+                .out()
+                .matches("(?s).*/killed +creating [^\n]* running +" + StockBuilds.TESTED + "\n.*"));
         String unfinished = cli.show("killed").get("id").asText();
         source.execute("killed", "CREATE OR REPLACE FUNCTION stall() RETURNS boolean LANGUAGE sql AS 'SELECT true'");
 

@@ -107,6 +107,14 @@ public enum PostgresMajor {
         return this == V17 ? table : "ONLY " + table;
     }
 
+    /** The size of xl_xact_stats_item, which a commit record has for each dropped object. */
+    public int droppedStatisticsBytes() {
+        return switch (this) {
+            case V17 -> 12;
+            case V18 -> 16;
+        };
+    }
+
     /** Layers have checksums of their own, and those of PostgreSQL would add hint bits to the WAL. */
     public List<String> initdbOptions() {
         return switch (this) {

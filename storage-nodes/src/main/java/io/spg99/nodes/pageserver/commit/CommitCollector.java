@@ -2,12 +2,16 @@ package io.spg99.nodes.pageserver.commit;
 
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.history.NotableCommit;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.CommitSummary.Pending;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,7 +62,19 @@ public final class CommitCollector {
         this.atCheckpoint = new Collected(before, List.of());
         before.pending().forEach(transaction -> pending.put(transaction.xid(), transaction));
         this.walker = WalRecordWalker.withListener(
-                base.systemIdentifier(), base.segmentSize(), history, from, new TransactionRecords(new Progress()));
+                base.systemIdentifier(),
+                base.segmentSize(),
+                history,
+                from,
+                new TransactionRecords(majorOf(base), new Progress()));
+    }
+
+    /** The walker may begin in the middle of a page, so the version comes from the timeline's first page. */
+    private static PostgresMajor majorOf(TimelineBase base) {
+        int magic = ByteBuffer.wrap(Arrays.copyOf(base.firstWal(), Short.BYTES))
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .getChar();
+        return PostgresMajor.ofWalMagic(magic).orElse(PostgresMajor.BUNDLED);
     }
 
     public WalRecordWalker walker() {

@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver.commit;
 
 import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WalSink;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -32,8 +33,13 @@ public final class CutFinder implements WalSink {
         this.limit = limit;
         this.time = time;
         this.cut = from;
+        // A cut depends on no xid, so any version will do.
         this.walker = WalRecordWalker.withListener(
-                systemIdentifier, segmentSize, history, from, new TransactionRecords(new Progress()));
+                systemIdentifier,
+                segmentSize,
+                history,
+                from,
+                new TransactionRecords(PostgresMajor.BUNDLED, new Progress()));
     }
 
     /**

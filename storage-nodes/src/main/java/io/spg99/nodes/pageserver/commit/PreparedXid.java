@@ -1,7 +1,9 @@
 package io.spg99.nodes.pageserver.commit;
 
+import io.spg99.storage.postgres.PostgresMajor;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /**
  * Finds the xid in one record that ends a prepared transaction, while its parts pass by. Lists of any length precede
@@ -10,7 +12,11 @@ import java.util.List;
 final class PreparedXid {
 
     /** A field that is present if xinfo has {@code flag}: a number of 32 bits, and so many elements. */
-    private record Field(int flag, int elementBytes) {}
+    private record Field(int flag, ToIntFunction<PostgresMajor> elementBytes) {
+        Field(int flag, int elementBytes) {
+            this(flag, any -> elementBytes);
+        }
+    }
 
     /** The fields after xinfo (xact.h). */
     private static final List<Field> FIELDS = List.of(
@@ -18,11 +24,13 @@ final class PreparedXid {
             new Field(1, 0), // its tablespace
             new Field(1 << 1, 4), // subtransactions
             new Field(1 << 2, 12), // dropped relations
-            new Field(1 << 8, 12), // dropped statistics
+            new Field(1 << 8, PostgresMajor::droppedStatisticsBytes), // dropped statistics
             new Field(1 << 3, 16), // cache invalidations
             new Field(1 << 4, 0)); // the xid
 
     private static final int XINFO = -1;
+
+    private final PostgresMajor major;
 
     /** The index of the field that is being read. */
     private int field = XINFO;
@@ -34,6 +42,10 @@ final class PreparedXid {
     private int number;
     private int xinfo;
     private int xid = TransactionRecords.NO_XID;
+
+    PreparedXid(PostgresMajor major) {
+        this.major = major;
+    }
 
     /** @param offset where the part begins, counted from xinfo */
     void accept(int offset, ByteBuffer part) {
@@ -52,7 +64,8 @@ final class PreparedXid {
         } else if (field == FIELDS.size() - 1) {
             xid = number;
         } else {
-            begin += Integer.toUnsignedLong(number) * FIELDS.get(field).elementBytes();
+            begin += Integer.toUnsignedLong(number)
+                    * FIELDS.get(field).elementBytes().applyAsInt(major);
         }
         begin += Integer.BYTES;
         bytesRead = 0;

@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver.commit;
 
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
+import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.wal.Lsn;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -88,13 +89,17 @@ final class TransactionRecords implements WalRecordWalker.Listener {
                     (NotableMessage.PREFIX + '\0').getBytes(StandardCharsets.US_ASCII))
             .asReadOnlyBuffer();
 
+    private final PostgresMajor major;
     private final Events events;
     private final byte[] head = new byte[FIXED_BYTES + NotableMessage.MOST_BYTES];
 
     /** The header has the xid of the session that ends a prepared transaction, which normally has none. */
-    private PreparedXid prepared = new PreparedXid();
+    private PreparedXid prepared;
 
-    TransactionRecords(Events events) {
+    /** @param major matters only for the xids of prepared transactions */
+    TransactionRecords(PostgresMajor major, Events events) {
+        this.major = major;
+        this.prepared = new PreparedXid(major);
         this.events = events;
     }
 
@@ -131,7 +136,7 @@ final class TransactionRecords implements WalRecordWalker.Listener {
             LOG.warn("skipping a WAL record that cannot be decoded: lsn={} reason={}", begin, e.toString());
         }
         if (manager(header) == RM_XACT) {
-            prepared = new PreparedXid();
+            prepared = new PreparedXid(major);
         }
         events.passed(begin, end);
     }

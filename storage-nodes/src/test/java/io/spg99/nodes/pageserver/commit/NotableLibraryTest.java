@@ -19,6 +19,7 @@ import io.spg99.testing.TestServers;
 import io.spg99.testing.rules.AlsoOnPostgres18;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -94,7 +95,11 @@ class NotableLibraryTest {
                         "on"));
         connection = DriverManager.getConnection(server.jdbcUrl("postgres"), "admin", "");
         long identifier = Long.parseLong(ask("SELECT system_identifier FROM pg_control_system()"));
-        base = new TimelineBase(new TimelineId("0".repeat(32)), identifier, SEGMENT_SIZE, Lsn.ZERO, new byte[0]);
+        byte[] magic = ByteBuffer.allocate(Short.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putShort((short) TestServers.shared().binaries().major().walMagic())
+                .array();
+        base = new TimelineBase(new TimelineId("0".repeat(32)), identifier, SEGMENT_SIZE, Lsn.ZERO, magic);
     }
 
     @AfterAll

@@ -14,8 +14,6 @@ export class ApiError extends Error {
   }
 }
 
-const POLL_MS = 500;
-
 /** The header Date has whole seconds and arrives late, so a smaller difference of the clocks cannot be measured. */
 const MEASURABLE_SKEW_MS = 5000;
 
@@ -162,19 +160,4 @@ export function pathOf({ tenant, name }) {
  */
 export function addressOf({ tenant, name }) {
   return `#/databases/${encodeURIComponent(tenant)}/${encodeURIComponent(name)}`;
-}
-
-/**
- * Waits for the end of an operation that the API has accepted but not finished.
- *
- * @param {import('./types.js').Database} database as the API answered
- * @param {(database: import('./types.js').Database) => boolean} isDone
- */
-export async function settled(database, isDone) {
-  let latest = database;
-  while (!isDone(latest)) {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    latest = await get(pathOf(database));
-  }
-  return latest;
 }

@@ -2,11 +2,11 @@
 
 import { html } from 'lit-html';
 import { NAME } from './actions.js';
-import { addressOf, patch, pathOf, post, remove, settled } from './api.js';
+import { addressOf, patch, pathOf, post, remove } from './api.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
 import { isPreview, PREVIEW_LIFE_MS, previewName } from './lineage.js';
 import { NOW } from './moments.js';
-import { awaitEnd } from './outcome.js';
+import { awaitEnd, settled } from './outcome.js';
 import { preparationOf, preparationView } from './preparing.js';
 import { ask, copyButton, Refusal, say } from './ui.js';
 import { offeredVersions, versionOf, versionView } from './versions.js';

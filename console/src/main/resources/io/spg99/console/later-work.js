@@ -4,8 +4,9 @@ import { html, nothing } from 'lit-html';
 import { serverTime } from './api.js';
 import { moment as localMoment, size } from './format.js';
 import { changeText, spanText } from './history-texts.js';
+import { lsnDistance } from './lsn.js';
 import { commitsAfter } from './marks.js';
-import { isLsn, lsnDistance, NOW } from './moments.js';
+import { isLsn, NOW } from './moments.js';
 import { t } from './words.js';
 
 /** @typedef {import('./types.js').History} History */

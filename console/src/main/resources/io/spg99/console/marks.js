@@ -1,6 +1,7 @@
 // The arithmetic of the time line: its marks, its ticks and its zoom.
 
-import { DAY, HOUR, isLsn, localOffset, lsnDistance } from './moments.js';
+import { lsnDistance } from './lsn.js';
+import { DAY, HOUR, isLsn, localOffset } from './moments.js';
 
 /** @typedef {import('./types.js').Commit} Commit */
 /** @typedef {import('./types.js').History} History */

@@ -1,6 +1,6 @@
 // Waits for the outcome of a long operation.
 
-import { ApiError, get } from './api.js';
+import { ApiError, get, pathOf } from './api.js';
 
 const POLL_MS = 500;
 
@@ -35,4 +35,19 @@ export async function awaitEnd({ operation_id: id }, onProgress) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
   return undefined;
+}
+
+/**
+ * Waits for the end of an operation that the API has accepted but not finished.
+ *
+ * @param {import('./types.js').Database} database as the API answered
+ * @param {(database: import('./types.js').Database) => boolean} isDone
+ */
+export async function settled(database, isDone) {
+  let latest = database;
+  while (!isDone(latest)) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    latest = await get(pathOf(database));
+  }
+  return latest;
 }

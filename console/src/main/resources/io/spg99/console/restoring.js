@@ -1,13 +1,13 @@
 // Confirms and runs a restore, or a reset from the parent.
 
 import { html, nothing } from 'lit-html';
-import { ApiError, get, pathOf, post, settled } from './api.js';
+import { ApiError, get, pathOf, post } from './api.js';
 import { keepPasswordsView } from './branching.js';
 import { count } from './format.js';
 import { broughtBackView, momentView, undoTimeText } from './history-texts.js';
 import { laterWorkView } from './later-work.js';
 import { lossesView } from './operation-texts.js';
-import { awaitEnd } from './outcome.js';
+import { awaitEnd, settled } from './outcome.js';
 import { preparationOf, scriptView } from './preparing.js';
 import { ask, Refusal, say, why } from './ui.js';
 import { t } from './words.js';

@@ -427,7 +427,11 @@ class ConsoleIT {
                         "return performance.getEntriesByType('resource')"
                                 + ".filter((file) => file.name.includes('/console/')).reduce((sum, file) => sum + file.encodedBodySize, 0)")
                 .asInt();
-        assertTrue(pageBytes > 0 && pageBytes < 60_000, "the editor is fetched when it is opened: " + pageBytes);
+        assertTrue(
+                pageBytes > 0 && pageBytes < 60_000,
+                () -> "the editor is fetched when it is opened: " + pageBytes + " "
+                        + browser.run(
+                                "return performance.getEntriesByType('resource').map((file) => `${file.name.split('/').at(-1)} ${file.encodedBodySize}`)"));
         page("#/databases/demo/editor/sql");
         browser.see(".CodeMirror", "");
         assertEquals("stopped", api.database("demo", "editor").path("state").asText(), "opening it wakes nothing");

@@ -63,6 +63,7 @@ class ClientIT {
             "db require-script T/shop O",
             "db start T/shop --wait O",
             "db scale T/shop L2 --wait O",
+            "db upgrade T/shop --to " + StockBuilds.TESTED + " O",
             "dsn T/shop O",
             "psql T/shop -c 'SELECT 42'",
             "events --since 10m O",

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
 /** {@code spg99 db import} beside pg_dump and pg_restore into a stock server, and the pause of a cutover. */
 @Command(
         name = "import",
-        description = "An import beside pg_dump and pg_restore, and a cutover under load. Needs pg_dump 17.")
+        description = "An import beside pg_dump and pg_restore, and a cutover under load. Needs pg_dump.")
 final class ImportBench extends Benchmark {
 
     private static final String DATABASE = "imported";

@@ -61,15 +61,18 @@ final class ImportCommands {
             }
         }
         candidates.addAll(directories("PATH"));
+        // An import uses the programs of the new database's version.
+        String wanted = System.getenv().getOrDefault("SPG99_DEFAULT_POSTGRES_VERSION", "17");
         for (Path bin : candidates) {
             List<String> version = List.of(bin.resolve("pg_dump").toString(), "--version");
             if (Files.isExecutable(bin.resolve("pg_dump"))
                     && Programs.run(version, Map.of(), "", Duration.ofMinutes(1))
-                            .contains(") 17.")) {
+                            .contains(") " + wanted + ".")) {
                 return bin;
             }
         }
-        throw new IOException("pg_dump 17 is missing: 'spg99 postgres add' installs it");
+        throw new IOException(
+                "pg_dump %s is missing: 'spg99 postgres add --version %s' installs it".formatted(wanted, wanted));
     }
 
     private static List<Path> directories(String variable) {

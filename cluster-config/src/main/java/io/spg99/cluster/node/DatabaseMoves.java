@@ -27,6 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.apache.pekko.cluster.typed.Cluster;
 
 /** Starts and connects the parts of a compute node that place databases on nodes and move them between nodes. */
 final class DatabaseMoves implements GenerationHost.Listener {
@@ -54,7 +55,10 @@ final class DatabaseMoves implements GenerationHost.Listener {
                         ? ComputeGeneration.createUrgent(spec, compute, owner)
                         : ComputeGeneration.create(spec, compute, owner);
         this.system = node.system();
-        this.states = new NodeStates(node.resources().storage().builds()::names, Optional.of(compute.memory()));
+        this.states = new NodeStates(
+                node.resources().storage().builds()::names,
+                Optional.of(compute.memory()),
+                (member, build) -> DeclaredBuilds.has(Cluster.get(node.system()), member, build));
         this.placement = new Placement(here, states, isSystem);
         this.memory = compute.memory();
         this.host = node.spawn(GenerationHost.create(here, Optional.of(this)), "generation-host");

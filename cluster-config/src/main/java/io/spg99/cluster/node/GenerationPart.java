@@ -44,6 +44,7 @@ final class GenerationPart implements PartNode.Part {
     private final List<AutoCloseable> resources = new ArrayList<>();
 
     private final ReceptionistPageservers pageservers = new ReceptionistPageservers();
+    private final PostgresBuilds builds;
     private final PageServices pages;
     private final ComputeNode compute;
 
@@ -56,7 +57,7 @@ final class GenerationPart implements PartNode.Part {
         Path postgres = settings.directory();
         OsUser user = OsUser.forPostgres();
         Path programs = postgres.resolve("binaries");
-        PostgresBuilds builds = Computes.builds(config, () -> PostgresBinaries.unpack(programs), programs, user);
+        builds = Computes.builds(config, () -> PostgresBinaries.unpack(programs), programs, user);
         resources.add(builds);
         Computes.requireConfinement(config, builds.standard());
         ObjectStore objects = ObjectStorage.open(config, settings.objects());
@@ -94,6 +95,12 @@ final class GenerationPart implements PartNode.Part {
     @Override
     public String name() {
         return "Generation node";
+    }
+
+    @Override
+    public List<String> moreRoles() {
+        builds.refresh();
+        return DeclaredBuilds.roles(builds.names());
     }
 
     @Override

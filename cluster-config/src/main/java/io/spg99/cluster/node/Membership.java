@@ -38,6 +38,9 @@ final class Membership {
     /** Among a member's own settings: the port of its Gateway. */
     static final String GATEWAY_PORT = "spg99.member-gateway-port";
 
+    /** Among a member's own settings: a list of further cluster roles. */
+    static final String MORE_ROLES = "spg99.member-roles";
+
     /** The list of nodes shows this version. Members learn what another one can do from its roles instead. */
     private static final String VERSION = BuildVersion.read().orElse("0.0.0");
 
@@ -132,6 +135,9 @@ final class Membership {
         Object gatewayPort = own.remove(GATEWAY_PORT);
         if (gatewayPort != null && settings.roles().contains(Role.GATEWAY)) {
             roles.add(SeenMember.roleOfGatewayPort(gatewayPort.toString()));
+        }
+        if (own.remove(MORE_ROLES) instanceof List<?> more) {
+            more.forEach(role -> roles.add(role.toString()));
         }
         // 'spg99 dev' has no zone, whatever the environment says.
         if (settings.tls().isPresent()) {

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
@@ -32,6 +33,11 @@ public final class PartNode {
 
         /** Called once for each ActorSystem. */
         Behavior<?> begin() throws IOException;
+
+        /** Returns the cluster roles that the next ActorSystem has beside the member's. */
+        default List<String> moreRoles() {
+            return List.of();
+        }
 
         /** When the last of them has ended. */
         @Override
@@ -100,8 +106,10 @@ public final class PartNode {
             progress.accept("The cluster is gone. " + part.name() + " waits for another at "
                     + String.join(", ", member.seeds()) + " …");
         }
-        ActorSystem<?> begun =
-                Membership.begin(member, PartGuardian.create(part.name(), part.begin(), listener()), Map.of());
+        ActorSystem<?> begun = Membership.begin(
+                member,
+                PartGuardian.create(part.name(), part.begin(), listener()),
+                Map.of(Membership.MORE_ROLES, part.moreRoles()));
         if (stopHook != null) {
             stopHook.cancel();
         }

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -27,6 +28,7 @@ public final class NodeStates implements PeerNodes {
 
     private final Supplier<Set<String>> ownBuilds;
     private final Optional<MemoryLedger> ownMemory;
+    private final BiPredicate<Address, String> declaresBuild;
 
     /** The databases that stay on this node during a drain, because no other node has memory for them. */
     private final Set<String> withoutRoom = ConcurrentHashMap.newKeySet();
@@ -42,6 +44,15 @@ public final class NodeStates implements PeerNodes {
     }
 
     public NodeStates(Supplier<Set<String>> ownBuilds, Optional<MemoryLedger> ownMemory) {
+        this(ownBuilds, ownMemory, (node, build) -> false);
+    }
+
+    /** @param declaresBuild says, without blocking, whether a node that sends no state has a build */
+    public NodeStates(
+            Supplier<Set<String>> ownBuilds,
+            Optional<MemoryLedger> ownMemory,
+            BiPredicate<Address, String> declaresBuild) {
+        this.declaresBuild = declaresBuild;
         this.ownBuilds = ownBuilds;
         this.ownMemory = ownMemory;
     }
@@ -118,7 +129,7 @@ public final class NodeStates implements PeerNodes {
 
     @Override
     public boolean hasBuild(Address node, String build) {
-        return of(node).filter(state -> state.builds().contains(build)).isPresent();
+        return of(node).map(state -> state.builds().contains(build)).orElseGet(() -> declaresBuild.test(node, build));
     }
 
     void put(NodeState state) {

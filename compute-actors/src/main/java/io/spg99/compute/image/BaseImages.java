@@ -355,6 +355,7 @@ public final class BaseImages implements StartFiles, AutoCloseable {
                 // Landlock's rule follows the inode, so a process that has outlived its server keeps only the old one.
                 user.createPrivateDirectory(spare);
                 FileTree.moveContents(pgdata, spare);
+                new DataDirectory(spare).putBackDatabases();
                 FileTree.restore(cached.files(), spare);
                 // The newest spare is used first, so that the others stay unused and expire.
                 cached.spares().addFirst(spare);

@@ -17,6 +17,9 @@ import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CheckedZstd;
+import io.spg99.storage.snapshot.DataDirectory;
+import io.spg99.storage.snapshot.SnapshotReader;
+import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
@@ -25,10 +28,12 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -291,6 +296,35 @@ class BaseImagesTest {
                 assertEquals(content(images.files(key)), content(spare));
             }
             assertTrue(Files.isDirectory(directory), "links are not followed");
+        }
+    }
+
+    @Test
+    void givenAnUpgradedTimeline_whenItHasUsedADirectory_thenThatIsASpareAgain() throws Exception {
+        Path directory = platform.directory("upgraded");
+        Path pgdata = directory.resolve("pgdata");
+        try (BaseImages images = imagesIn(directory)) {
+            String key = layOutAndAwaitSpares(images, pgdata);
+            DataDirectory.Content image = new DataDirectory(images.files(key)).content();
+            DataDirectory.Content without =
+                    new DataDirectory.Content(new ArrayList<>(image.directories()), new TreeMap<>(image.files()));
+            without.directories().removeIf(path -> path.startsWith("base/"));
+            without.files().keySet().removeIf(path -> path.startsWith("base/"));
+            SnapshotReader snapshot = new SnapshotReader(
+                    new SnapshotStore(platform.objects(), TIMELINE),
+                    without.imageManifest(key, images.newBase(TIMELINE)),
+                    images.files(key));
+
+            new DataDirectory(pgdata).hydrate(snapshot, image, platform.user());
+            DataDirectory.Content seen = new DataDirectory(pgdata).content();
+            images.discard(key, pgdata);
+
+            assertEquals(Set.copyOf(without.directories()), Set.copyOf(seen.directories()));
+            assertEquals(without.files().keySet(), seen.files().keySet());
+            assertEquals(4, images.spares(key));
+            for (Path spare : spareDirectories(images, key)) {
+                assertEquals(content(images.files(key)), content(spare));
+            }
         }
     }
 

@@ -31,6 +31,8 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
     /** xl_tot_len of that record: 24 bytes of header, 2 of data header, 88 of checkpoint. */
     private static final int CHECKPOINT_RECORD = 114;
 
+    private static final String RELATION_CACHE = "pg_internal.init";
+
     private static final List<String> INITDB = List.of(
             "--username=" + BaseImages.SUPERUSER,
             "--locale-provider=builtin",
@@ -127,7 +129,7 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
 
     /** What images are made of, beside PostgreSQL: those with the same are the same. */
     static String fingerprint() throws IOException {
-        String all = List.of(INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, Extension.contents())
+        String all = List.of(INITDB, SETTINGS, IN_TEMPLATE1, IN_AGENT_DATABASE, RELATION_CACHE, Extension.contents())
                 .toString();
         byte[] hash = Digests.sha256().digest(all.getBytes(StandardCharsets.UTF_8));
         return HexFormat.of().formatHex(hash, 0, 8);
@@ -195,5 +197,10 @@ record ImageBuilder(PostgresBinaries binaries, OsUser user) {
             Files.write(pgdata.resolve(name), new byte[0]);
         }
         Files.deleteIfExists(pgdata.resolve("postmaster.pid"));
+        // Each start deletes these caches, and a used copy that lacks a file of its image cannot be used again.
+        Files.deleteIfExists(pgdata.resolve("global").resolve(RELATION_CACHE));
+        for (Path database : FileTree.children(pgdata.resolve("base"))) {
+            Files.deleteIfExists(database.resolve(RELATION_CACHE));
+        }
     }
 }

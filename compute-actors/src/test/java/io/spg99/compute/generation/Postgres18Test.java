@@ -23,6 +23,7 @@ import io.spg99.testing.TestServers;
 import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -83,6 +85,16 @@ class Postgres18Test {
             images.close();
         }
         KIT.shutdownTestKit();
+    }
+
+    /** A replay deletes these files, so its directory could otherwise never become a spare copy again. */
+    @Test
+    void givenTheImage_thenItHasNoRelationCache() throws Exception {
+        try (Stream<Path> files = Files.walk(images.files(database.image))) {
+            assertEquals(
+                    List.of(),
+                    files.filter(file -> file.endsWith("pg_internal.init")).toList());
+        }
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import io.spg99.compute.generation.Trash;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.nodes.pageserver.BaseFiles;
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -43,6 +44,15 @@ public final class ImageFiles implements BaseFiles {
             trash.get().add(pgdata, moved -> discard(image, moved));
         } else {
             discard(image, pgdata);
+        }
+    }
+
+    @Override
+    public void deleteLater(Path directory) throws IOException {
+        if (trash.isPresent()) {
+            trash.get().add(directory, FileTree::delete);
+        } else {
+            FileTree.delete(directory);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -23,6 +24,11 @@ public interface BaseFiles {
     /** Like {@link #discard}, for a caller that somebody waits for. The files may be deleted in the background. */
     default void discardLater(String image, Path pgdata) throws IOException {
         discard(image, pgdata);
+    }
+
+    /** Frees the path of a directory, for a caller that somebody waits for. The files may be deleted in the background. */
+    default void deleteLater(Path directory) throws IOException {
+        FileTree.delete(directory);
     }
 
     /** The image's files, not to be changed. */

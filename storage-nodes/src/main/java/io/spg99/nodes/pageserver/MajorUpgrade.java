@@ -13,6 +13,7 @@ import io.spg99.storage.safekeeper.WriterNames;
 import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.SnapshotReader;
 import io.spg99.storage.snapshot.UpgradeFiles;
+import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -134,9 +135,16 @@ final class MajorUpgrade {
                 new SnapshotReader(timeline.store(), old.manifest(), oldImage), relations.orElseThrow());
         try (PgUpgrade program = new PgUpgrade(replayer, builds, id)) {
             Path pgdata = program.newData();
-            files.layOut(program.oldData(), replayer.user());
-            old.writeWal(program.oldData().resolve("pg_wal"));
-            replayer.images().layOutUpgradeTarget(image, pgdata);
+            Parallel.both(
+                    () -> {
+                        files.layOut(program.oldData(), replayer.user());
+                        old.writeWal(program.oldData().resolve("pg_wal"));
+                        return program.oldData();
+                    },
+                    () -> {
+                        replayer.images().layOutUpgradeTarget(image, pgdata);
+                        return pgdata;
+                    });
             times.ended("catalogs");
             program.run(old.manifest().files().size(), statements.limit());
             times.ended("pg_upgrade");

@@ -223,7 +223,7 @@ final class PgUpgrade implements AutoCloseable {
             FileTree.delete(sockets);
             for (Path pgdata : List.of(oldData, newData)) {
                 PostgresProcess.removeRemains(pgdata);
-                FileTree.delete(pgdata);
+                replayer.images().deleteLater(pgdata);
             }
         } finally {
             if (interrupted) {

@@ -165,7 +165,7 @@ public final class TargetFacts {
                         names,
                         WARNING,
                         "extension",
-                        "The import needs these extensions, which the bundled PostgreSQL lacks",
+                        "The import needs these extensions, which PostgreSQL itself lacks",
                         advice);
     }
 

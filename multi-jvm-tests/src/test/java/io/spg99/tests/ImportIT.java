@@ -213,7 +213,7 @@ class ImportIT {
         }
 
         Cli.Outcome outcome = start(
-                        source, "checked", "--check", "--exclude-schema", "auth", "--locale", "C", "-o", "json")
+                        source, "checked", "--check", "--postgres=17", "--exclude-schema=auth", "--locale=C", "-o", "json")
                 .await();
 
         assertEquals(1, outcome.exitCode(), outcome::toString);
@@ -255,8 +255,9 @@ class ImportIT {
         source.createDatabase("vectors", "");
         source.execute("vectors", "CREATE EXTENSION vector");
 
-        assertContains(start(source, "vectors", "--check").await().good().out(), "vector", "'spg99 postgres add'");
-        Cli.Outcome outcome = start(source, "vectors").await();
+        Cli.Outcome check = start(source, "vectors", "--postgres=17", "--check").await();
+        assertContains(check.good().out(), "vector", "'spg99 postgres add'");
+        Cli.Outcome outcome = start(source, "vectors", "--postgres=17").await();
 
         assertEquals(1, outcome.exitCode(), outcome::toString);
         assertContains(outcome.err(), "lacks these extensions: vector", "'spg99 postgres add'");

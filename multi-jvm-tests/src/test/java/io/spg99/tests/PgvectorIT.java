@@ -55,7 +55,7 @@ class PgvectorIT {
         home = directory.resolve("conda");
         FileTree.link(installed, home);
         installedFiles = describeFiles(home);
-        dev = DevProcess.start(directory.resolve("data"), "--postgres-home", home.toString());
+        dev = DevProcess.start(directory.resolve("data"), "--postgres-home", home.toString(), StockBuilds.DEFAULT_17);
     }
 
     @AfterAll

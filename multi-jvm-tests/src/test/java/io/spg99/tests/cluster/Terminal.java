@@ -87,7 +87,8 @@ final class Terminal {
         environment.put("SPG99_PASSPHRASE", "correct horse battery staple");
         environment.put("HOME", home.toString());
         environment.put("SPG99_NODE_DATA", data.toString());
-        environment.put("SPG99_POSTGRES_BUILDS", builds().toString());
+        // A run on another major version has its build in the inherited directory.
+        environment.merge("SPG99_POSTGRES_BUILDS", builds().toString(), (inherited, own) -> own + ":" + inherited);
         // The machines reach only each other.
         environment.put("no_proxy", "*");
         return builder.start();

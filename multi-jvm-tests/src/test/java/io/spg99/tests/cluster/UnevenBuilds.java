@@ -9,6 +9,7 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
 import io.spg99.tests.ledger.Ledger;
+import io.spg99.tests.process.ApiClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,7 +107,11 @@ final class UnevenBuilds {
 
     private JsonNode create() {
         created.add("uneven" + created.size());
-        cluster.createDatabase(created.getLast());
+        ApiClient.Answer made = cluster.api(1)
+                .post(
+                        "/v2/tenants/" + ThreeMachines.TENANT + "/dbs",
+                        "{\"name\": \"%s\", \"postgres_version\": 17}".formatted(created.getLast()));
+        assertEquals(201, made.status(), made::toString);
         return cluster.api(1)
                 .awaitDatabase(
                         ThreeMachines.TENANT,

@@ -3,6 +3,7 @@ package io.spg99.tests.cluster;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.spg99.tests.StockBuilds;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
@@ -33,6 +34,7 @@ final class Upgrade {
 
     /** Gives all machines an earlier release and then this build, while clients use any Gateway that runs. */
     static void backAndForth(ThreeMachines cluster, String release, String database) throws Exception {
+        assumeTrue(StockBuilds.TESTED == 17, "earlier releases cannot join a cluster that has databases on 18");
         List<Upgrade> upgrades =
                 List.of(new Upgrade(cluster, Optional.of(release)), new Upgrade(cluster, Optional.empty()));
         try (Ledger ledger = cluster.startLedger(database, 1, 2, 3)) {

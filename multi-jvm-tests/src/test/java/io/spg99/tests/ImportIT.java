@@ -213,7 +213,14 @@ class ImportIT {
         }
 
         Cli.Outcome outcome = start(
-                        source, "checked", "--check", "--postgres=17", "--exclude-schema=auth", "--locale=C", "-o", "json")
+                        source,
+                        "checked",
+                        "--check",
+                        "--postgres=17",
+                        "--exclude-schema=auth",
+                        "--locale=C",
+                        "-o",
+                        "json")
                 .await();
 
         assertEquals(1, outcome.exitCode(), outcome::toString);

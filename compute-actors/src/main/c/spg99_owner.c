@@ -9,6 +9,8 @@
  * The other parts are in the directory spg99_owner:
  *
  *    logins.c          tells the agent which logins a transaction has changed
+ *    jobs.c            tells the agent that a transaction has changed scheduled jobs
+ *    agent.c           lets a session wait until the agent has stored such a change
  *    login_triggers.c  tells the agent when a login trigger keeps the owner out
  *    parameters.c      stores an application's own parameters for databases, roles and functions
  *    attributes.c      lets the owner give BYPASSRLS and CREATEDB to its roles
@@ -177,6 +179,7 @@ owner_utility(PlannedStmt *planned, const char *query, bool read_only_tree, Proc
     if (statement->type != T_TransactionStmt)
     {
         before_subscription_statement(statement);
+        before_job_statement(statement);
         log_unlogged(&utility);
         with_function_parameters(&utility, superuser() ? run_for_superuser : run_for_user);
         note_changed_role();
@@ -207,6 +210,7 @@ owner_transaction(XactEvent event, void *unused)
 {
     (void) unused;
     on_subscription_transaction(event);
+    on_job_transaction(event);
     if (event == XACT_EVENT_PRE_COMMIT || event == XACT_EVENT_PRE_PREPARE)
         log_new_init_forks();
     if (event == XACT_EVENT_COMMIT && !session_begins)
@@ -262,6 +266,7 @@ _PG_init(void)
     next_emit_log = emit_log_hook;
     emit_log_hook = owner_emit_log;
     RegisterXactCallback(owner_transaction, NULL);
+    RegisterResourceReleaseCallback(after_job_locks, NULL);
     watch_role_cache();
     postpone_launcher();
     define_unlogged_parameter();

@@ -11,17 +11,9 @@
  * the other side. If the database shares roles, every statement about a role leaves a file, because the agent then
  * also compares attributes, memberships and defaults.
  */
-#include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "owner.h"
-
-/* In the data directory. The file gets its name only when it is complete. */
-#define CHANGES "spg99_logins.%d.%lld%09ld"
-#define INCOMPLETE "spg99_incomplete_logins.%d"
 
 /* So many logins fit into one message between nodes. After more changes the agent compares all logins. */
 #define MAX_NAMES 256
@@ -34,10 +26,6 @@
 
 /* A usual verifier has 133 bytes. A client can make a longer one by choosing a long salt. */
 #define MAX_VERIFIER_BYTES 512
-
-/* A session waits ten seconds for the agent. */
-#define WAIT_STEPS 5000
-#define WAIT_STEP_US 2000
 
 typedef enum
 {
@@ -266,41 +254,6 @@ note_any_role_changed(void)
 
 /*** The end of the transaction ***/
 
-static bool
-write_changes(const char *path)
-{
-    char incomplete[64];
-    bool written;
-    int file;
-
-    snprintf(incomplete, sizeof(incomplete), INCOMPLETE, (int) getpid());
-    file = open(incomplete, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    if (file < 0)
-        return false;
-    /* A full disk may still have room for an empty file. */
-    written = any_role_changed || write(file, names, names_bytes) == (ssize_t) names_bytes || ftruncate(file, 0) == 0;
-    close(file);
-    return written && rename(incomplete, path) == 0;
-}
-
-/* If the session gives up, the file stays, and the agent goes on trying. */
-static bool
-wait_for_agent(const char *path)
-{
-    if (errstart(LOG, NULL))
-    {
-        errmsg_internal("spg99_owner: logins have changed");
-        errfinish(__FILE__, __LINE__, __func__);
-    }
-    for (int i = 0; i < WAIT_STEPS && !is_cancelled(); i++)
-    {
-        if (access(path, F_OK) != 0)
-            return true;
-        usleep(WAIT_STEP_US);
-    }
-    return false;
-}
-
 /* Must not raise an error, because the transaction has ended. */
 void
 publish_logins(bool committed)
@@ -310,12 +263,10 @@ publish_logins(bool committed)
         note_name("");
     if (committed && (any_role_changed || names_count > 0) && getenv(NO_AGENT) == NULL)
     {
-        struct timespec now;
-        char path[96];
+        bool stored = wait_for_agent("spg99_logins", names, any_role_changed ? 0 : names_bytes,
+                                     "spg99_owner: logins have changed");
 
-        clock_gettime(CLOCK_MONOTONIC, &now);
-        snprintf(path, sizeof(path), CHANGES, (int) getpid(), (long long) now.tv_sec, now.tv_nsec);
-        if (!(write_changes(path) && wait_for_agent(path)) && errstart(WARNING, NULL))
+        if (!stored && errstart(WARNING, NULL))
         {
             errmsg_internal("the transaction is committed, but its changes of logins are not in effect yet");
             errhint("They take effect as soon as the platform has stored them, or when the database next starts.");

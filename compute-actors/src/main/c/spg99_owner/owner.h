@@ -61,6 +61,11 @@ Node *writable_statement(Utility *utility);
 /* Runs the action and then the cleanup, also if the action raises an error. */
 void with_cleanup(Action action, void *argument, Action cleanup, void *state);
 
+/*** agent.c ***/
+
+/* Returns false if the session has given up. The file then stays, and the agent goes on trying. Raises no error. */
+bool wait_for_agent(const char *prefix, const char *content, size_t bytes, const char *log_line);
+
 /*** spg99_owner.c ***/
 
 /* Passes a Utility on to the next hook, or to PostgreSQL. */
@@ -106,6 +111,12 @@ void note_new_owner(void);
 void note_any_role_changed(void);
 void commit_prepared(Utility *utility);
 void publish_logins(bool committed);
+
+/*** jobs.c ***/
+
+void before_job_statement(const Node *statement);
+void on_job_transaction(XactEvent event);
+void after_job_locks(ResourceReleasePhase phase, bool is_commit, bool top_level, void *unused);
 
 /*** subscriptions.c ***/
 

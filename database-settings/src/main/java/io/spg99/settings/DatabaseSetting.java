@@ -109,6 +109,14 @@ public enum DatabaseSetting {
             "Whether it has the roles of the tenant's database postgres.",
             new WidensAccess("admits more roles"),
             new OldestFormat(8)),
+    JOBS(
+            new ValueType.Flag(),
+            "true",
+            "Whether scheduled jobs run. It is off in a branch and after a restore.",
+            FOR_BRANCH_KEYS,
+            GUARDED_WHEN_ON,
+            new Guard("can_create_db", "runs the jobs' commands"),
+            new OldestFormat(11)),
     PROTECTED(
             new ValueType.Flag(),
             "false",

@@ -45,6 +45,7 @@ class DatabaseSettingsIT {
             case MIN_PROFILE -> "L2";
             case MAX_PROFILE -> "L4";
             case AUTOSCALE, LOGICAL_REPLICATION, SQL_MANAGED, SHARED_ROLES, PROTECTED -> true;
+            case JOBS -> false;
             case POOL_MODE, ROLE_POOL_MODE -> "session";
             case ALLOWED_ADDRESSES -> List.of("127.0.0.1", "10.0.0.0/8");
             case REPLICAS -> 2;
@@ -82,7 +83,8 @@ class DatabaseSettingsIT {
                 setAndReset(dev, defaults);
                 assertApplyChecksTheKeyFirst(dev);
 
-                inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()));
+                inherited = each(setting -> (setting.is(Trait.INHERITED) ? SAMPLES : defaults).get(setting.field()))
+                        .put(DatabaseSetting.JOBS.field(), false);
                 assertEquals(
                         inherited, send(dev, "PUT", "/branch", JSON.readTree("{\"from\":{\"database\":\"full\"}}")));
                 assertEquals(CHANGES, send(dev, "PUT", "/reset", CHANGES));

@@ -1,5 +1,6 @@
 package io.spg99.cluster.node;
 
+import io.spg99.compute.job.CronExtension;
 import io.spg99.lifecycle.operation.NodeBuilds;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.PostgresBinaries;
@@ -9,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -86,7 +88,9 @@ final class BuildReporter {
                 .map(file -> file.getFileName().toString())
                 .filter(file -> file.endsWith(".control"))
                 .map(file -> file.substring(0, file.lastIndexOf('.')))
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(HashSet::new));
+        // A build gets this one at its first use.
+        extensions.add(CronExtension.NAME);
         return new NodeBuilds.Build(name, extensions, build.missingUpgradePrograms());
     }
 }

@@ -27,6 +27,7 @@ import io.spg99.lifecycle.database.HandoffTimings;
 import io.spg99.lifecycle.database.HistoryServices;
 import io.spg99.lifecycle.database.ReplicaMetrics;
 import io.spg99.lifecycle.database.ReplicaServices;
+import io.spg99.lifecycle.database.SchedulerServices;
 import io.spg99.lifecycle.database.ShardedDatabases;
 import io.spg99.lifecycle.database.StorageLags;
 import io.spg99.lifecycle.metrics.Meter;
@@ -150,7 +151,11 @@ final class ComputeRole {
                                 new ColdStarts(node.resources().meters()),
                                 usage)
                         .with(history(systemTimeline.recovery()).with(deletions(catalog)))
-                        .with(startReplicaServices()),
+                        .with(startReplicaServices())
+                        .with(SchedulerServices.from(
+                                node.config(),
+                                storage.compute().orElseThrow()::hasWaitingStarts,
+                                node.resources().meters())),
                 moves.states());
         moves.start(node, databases);
         // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.

@@ -10,6 +10,7 @@ import io.spg99.cluster.rotation.MasterKeyFiles;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Credentials;
 import io.spg99.lifecycle.catalog.EarlyTokens;
+import io.spg99.lifecycle.catalog.JobWaker;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.Reconciler;
 import io.spg99.lifecycle.catalog.Secrets;
@@ -147,6 +148,7 @@ final class ControlRole {
                 Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
+        new JobWaker(catalog, databases, system, Clock.systemUTC()).keepRunning();
         node.spawn(PatchGate.serve(catalog, nodes::membersWithout), "patch-gate");
         node.spawn(
                 GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");

@@ -58,8 +58,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  *
  * This class routes the messages and makes every transition, in {@link #become}. Its parts do the work, each with its
  * own state: {@link ServerMemory} throughout; {@link Startup} and {@link Standby} before the generation serves; {@link ServerMonitor},
- * {@link StatementPoller}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link DeferredTasks} and
- * {@link Maintenance} while it serves; {@link Shutdown} at its end.
+ * {@link StatementPoller}, {@link LoginSync}, {@link SlotSync}, {@link LimitSync}, {@link JobRunner},
+ * {@link DeferredTasks} and {@link Maintenance} while it serves; {@link Shutdown} at its end.
  */
 public final class ComputeGeneration extends AbstractBehavior<GenerationCommand> {
 
@@ -84,6 +84,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
     private final ServerMonitor monitor;
     private final StatementPoller statements;
     private final LoginSync logins;
+    private final JobRunner jobs;
     private final SlotSync slots;
     private final LimitSync limits;
     private final DeferredTasks deferredTasks;
@@ -146,6 +147,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 new ServerMonitor(shared, server, context.getSystem().settings().config());
         this.statements = new StatementPoller(shared, server);
         this.logins = new LoginSync(shared, server);
+        this.jobs = new JobRunner(shared, server);
         this.slots = new SlotSync(shared, server);
         this.limits = new LimitSync(shared);
         this.deferredTasks = new DeferredTasks(shared, admission, server, monitor, logins);
@@ -196,6 +198,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.LookAtStatements look -> statements.poll(look.cancel());
             case GenerationCommand.LoginsSaved saved -> logins.onSaved(saved);
             case GenerationCommand.LoginsKnown known -> logins.onSavedByPreviousRelease();
+            case GenerationCommand.RunJobs order -> jobs.onOrder(order);
+            case GenerationCommand.JobsSaved saved -> jobs.onSaved(saved);
             case GenerationCommand.PrepareHandOver prepare -> onPrepareHandOver();
             case GenerationCommand.Maintain maintain -> maintenance.startWhileIdle();
             case GenerationCommand.MaintainAtStop maintain -> maintenance.requestAtStop();
@@ -208,6 +212,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case InternalCommand.ServerReady ready -> onServerReady(ready.pid());
             case InternalCommand.ServerExited exited -> onServerExited(exited);
             case InternalCommand.LoginsChanged changed -> logins.sync();
+            case InternalCommand.JobsChanged changed -> jobs.poll();
             case InternalCommand.SlotRequested requested -> slots.onRequest(requested.request());
             case InternalCommand.LogAvailable available -> monitor.onLogAvailable();
             case InternalCommand.LastStatements last -> statements.report(last.executed());
@@ -231,6 +236,9 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case POLL_STATEMENTS -> statements.pollIfUsed();
             case DEFERRED_TASKS -> deferredTasks.onDue(startup.launchedAt());
             case SYNC_LOGINS -> logins.onTimer();
+            case JOB_POLL_LIMIT -> steps.interrupt(Step.POLL_JOBS);
+            case REPEAT_JOB_REPORT -> jobs.poll();
+            case RECORD_JOB_PROCESSES -> jobs.recordProcesses();
             case STORE_SLOTS -> slots.store();
             case REPORT_MAINTENANCE -> maintenance.report();
             case MAINTENANCE_LIMIT -> maintenance.interrupt();
@@ -256,6 +264,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
             case StepResult.LoginsRead read -> onLoginsRead(read);
+            case StepResult.JobsPolled polled -> jobs.onPolled(polled);
             case StepResult.FinalCommitPrepared prepared -> shutdown.onFinalCommitPrepared(prepared.finalCommit());
             case StepResult.Removed removed -> onRemoved(removed.clean());
         }
@@ -278,7 +287,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case MAINTAIN_AT_STOP -> shutdown.stopServerCleanly();
             case LAST_WAL -> shutdown.onLastWalCommitted();
             case SWEEP -> shutdown.onSwept();
-            case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, REMOVE ->
+            case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, POLL_JOBS, REMOVE ->
                 throw new IllegalStateException("step has an answer of its own: step=" + step);
         }
     }
@@ -292,6 +301,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case CHECKPOINT -> monitor.onCheckpointFailed();
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
+            case POLL_JOBS -> jobs.onPollFailed();
             case STORE_SLOTS, FETCH_OLDER_WAL -> slots.onFailed(step, reason);
             case PREPARE_HANDOVER -> shutdown.onPrepareHandOverFailed(reason);
             case MAINTAIN, MAINTAIN_AT_STOP -> onMaintenanceFailed(step, reason);
@@ -446,6 +456,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         ActorRef<GenerationCommand> self = getContext().getSelf();
         ServerLogs.Listener listener = new ServerLogs.Listener(
                 () -> self.tell(InternalCommand.LoginsChanged.INSTANCE),
+                () -> self.tell(InternalCommand.JobsChanged.INSTANCE),
                 () -> self.tell(InternalCommand.LogAvailable.INSTANCE),
                 request -> self.tell(new InternalCommand.SlotRequested(request)));
         node.logs().listen(spec, listener);
@@ -498,7 +509,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         boolean wasServing = state == SERVING;
         end(new Cause.Requested("stopped on request"));
         if (wasServing) {
-            shutdown.settle();
+            shutdown.settle(jobs.lastPoll());
         } else {
             server.stopFast();
         }
@@ -522,7 +533,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onHandOver() {
         shutdown.expectSuccessor();
-        if (state == SERVING && shutdown.isHandOverPrepared()) {
+        // A move that cannot wait for a job must end its session, which only a stop does.
+        if (state == SERVING && shutdown.isHandOverPrepared() && !jobs.isBusy()) {
             end(new Cause.Requested("handed over"));
             shutdown.commitLastWal();
         } else {

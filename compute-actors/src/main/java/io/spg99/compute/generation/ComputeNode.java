@@ -269,6 +269,11 @@ public class ComputeNode implements AutoCloseable {
         return settings;
     }
 
+    /** Whether generations wait for their turn to start. */
+    public boolean hasWaitingStarts() {
+        return startQueue.hasWaiters();
+    }
+
     /** Limits how many generations start at once. */
     StartQueue startQueue() {
         return startQueue;

@@ -100,6 +100,17 @@ public sealed interface GenerationCommand extends ComputeMessage {
     }
 
     /**
+     * Claim and start the scheduled jobs that are due. Answer, if the generation serves: {@link GenerationEvent.Jobs}.
+     *
+     * @param number the answer repeats it
+     * @param since when jobs were turned on; earlier times are not made up for
+     */
+    record RunJobs(long number, Instant since) implements GenerationCommand {}
+
+    /** The catalog has a time that is no later than that of this {@link GenerationEvent.Jobs}. */
+    record JobsSaved(long report, boolean jobsAreOn) implements GenerationCommand {}
+
+    /**
      * Stop for a candidate that waits to go on. Nobody uses it any more; when two Safekeepers have the last of its WAL it ends at
      * once, without the checkpoint that nobody would read. Nothing is left for whoever starts here next, and the directory is
      * removed a while later, when the machine has time. Answers: {@link GenerationEvent.HandedOver} and Ended.

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.job.JobReport;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.statement.RunningStatement;
@@ -230,6 +231,16 @@ public sealed interface GenerationEvent extends ComputeMessage {
                     : new GenerationCommand.LoginsSaved(batch, saved);
         }
     }
+
+    /**
+     * The result of a poll of the scheduled jobs. Only a writer whose jobs are in use sends it.
+     *
+     * @param number counts from 1
+     * @param answers the number of the last {@link GenerationCommand.RunJobs} that is done; 0 if there was none
+     * @param awaited whether sessions wait for the answer, which is {@link GenerationCommand.JobsSaved}
+     */
+    record Jobs(int generation, long number, long answers, boolean awaited, JobReport report)
+            implements GenerationEvent {}
 
     /**
      * A role with a password.

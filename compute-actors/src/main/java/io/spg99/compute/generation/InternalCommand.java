@@ -18,6 +18,9 @@ sealed interface InternalCommand extends GenerationCommand.Private {
         POLL_STATEMENTS,
         DEFERRED_TASKS,
         SYNC_LOGINS,
+        JOB_POLL_LIMIT,
+        REPEAT_JOB_REPORT,
+        RECORD_JOB_PROCESSES,
         STORE_SLOTS,
         REPORT_MAINTENANCE,
         MAINTENANCE_LIMIT,
@@ -55,6 +58,11 @@ sealed interface InternalCommand extends GenerationCommand.Private {
 
     /** A session has changed a login role. */
     enum LoginsChanged implements InternalCommand {
+        INSTANCE
+    }
+
+    /** A session has changed scheduled jobs, or a run has ended. */
+    enum JobsChanged implements InternalCommand {
         INSTANCE
     }
 

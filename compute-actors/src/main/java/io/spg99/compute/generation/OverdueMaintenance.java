@@ -2,6 +2,7 @@ package io.spg99.compute.generation;
 
 import io.spg99.compute.image.BaseImages;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.file.ClassPathText;
 import java.io.IOException;
 import java.nio.file.Path;

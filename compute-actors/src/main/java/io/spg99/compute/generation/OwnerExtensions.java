@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.job.CronExtension;
 import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -94,6 +95,7 @@ final class OwnerExtensions {
      */
     static Optional<String> allow(PostgresBinaries binaries, List<String> more) throws IOException {
         Path directory = binaries.extensions();
+        installCron(directory);
         for (Map.Entry<String, String> extension : ALLOWED.entrySet()) {
             Path control = control(directory, extension.getKey());
             if (Files.exists(control)) {
@@ -114,6 +116,23 @@ final class OwnerExtensions {
         }
         return Optional.of(STATISTICS)
                 .filter(name -> Files.exists(binaries.libraries().resolve(name + ".so")));
+    }
+
+    private static void installCron(Path directory) throws IOException {
+        Map<String, String> ours = CronExtension.files();
+        for (Map.Entry<String, String> file : ours.entrySet()) {
+            Path path = directory.resolve(file.getKey());
+            if (!Files.exists(path) || !Files.readString(path).equals(file.getValue())) {
+                replace(path, file.getValue());
+            }
+        }
+        try (DirectoryStream<Path> scripts = Files.newDirectoryStream(directory, CronExtension.NAME + "--*")) {
+            for (Path script : scripts) {
+                if (!ours.containsKey(script.getFileName().toString())) {
+                    Files.deleteIfExists(script);
+                }
+            }
+        }
     }
 
     private static Path control(Path directory, String extension) {

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.job.JobSignals;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
 import io.spg99.compute.sibling.RequestFiles;
@@ -24,11 +25,13 @@ final class ServerLogs {
      * Callbacks of a generation that serves. They run on any thread and must not block.
      *
      * @param loginsChanged  the server's login roles have changed
+     * @param jobsChanged    a session has changed scheduled jobs
      * @param linesAvailable {@link #take} has lines again, after all earlier ones were taken
      * @param slotRequest    a session waits for work on its replication slot
      */
-    record Listener(Runnable loginsChanged, Runnable linesAvailable, Consumer<SlotRequest> slotRequest) {
-        private static final Listener NONE = new Listener(() -> {}, () -> {}, request -> {});
+    record Listener(
+            Runnable loginsChanged, Runnable jobsChanged, Runnable linesAvailable, Consumer<SlotRequest> slotRequest) {
+        private static final Listener NONE = new Listener(() -> {}, () -> {}, () -> {}, request -> {});
     }
 
     private final RunDirectory run;
@@ -67,6 +70,8 @@ final class ServerLogs {
                 listeners.getOrDefault(pgdata, Listener.NONE).slotRequest().accept(request.get());
             } else if (OwnerLibrary.saysThatLoginsHaveChanged(line)) {
                 listeners.getOrDefault(pgdata, Listener.NONE).loginsChanged().run();
+            } else if (JobSignals.saysThatJobsHaveChanged(line)) {
+                listeners.getOrDefault(pgdata, Listener.NONE).jobsChanged().run();
             } else if (!requests.accept(server, line)) {
                 if (!TenantLog.isStatement(line)) {
                     nodeLog.accept(line);

@@ -115,7 +115,7 @@ final class Shutdown {
     // A clean stop
 
     /** Starts the step that prepares a serving generation for its stop. */
-    void settle() {
+    void settle(Steps.Work lastPollOfJobs) {
         WriterAddress address = server.address();
         Runnable lastPoll = statements.lastPoll();
         progressReported = context.now();
@@ -127,6 +127,8 @@ final class Shutdown {
             node.queries().settle(spec, address, progress);
             progress.run();
             storeSlots.run();
+            progress.run();
+            lastPollOfJobs.run();
         });
     }
 

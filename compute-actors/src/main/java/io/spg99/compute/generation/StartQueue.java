@@ -13,7 +13,7 @@ import java.util.Queue;
  * <p>The order is given by the time of the request, not by its arrival here. On their way from the Gateway, requests
  * pass several actors and perhaps a recovery from the journal, and overtake each other.
  */
-final class StartQueue {
+public final class StartQueue {
 
     private enum Stage {
         WAITING,
@@ -22,7 +22,7 @@ final class StartQueue {
     }
 
     /** One generation's entry in the queue. */
-    final class Ticket {
+    public final class Ticket {
 
         private final Instant since;
         private final long number = joined++;
@@ -34,14 +34,14 @@ final class StartQueue {
             this.onAdmitted = onAdmitted;
         }
 
-        boolean isAdmitted() {
+        public boolean isAdmitted() {
             synchronized (StartQueue.this) {
                 return stage == Stage.ADMITTED;
             }
         }
 
         /** Leaves the queue, or makes room for the next ticket if this one was admitted. Idempotent. */
-        void release() {
+        public void release() {
             leave(this).ifPresent(next -> next.onAdmitted.run());
         }
     }
@@ -55,7 +55,7 @@ final class StartQueue {
             Comparator.<Ticket, Instant>comparing(ticket -> ticket.since).thenComparingLong(ticket -> ticket.number));
 
     /** @param atOnce at least 1 */
-    StartQueue(int atOnce) {
+    public StartQueue(int atOnce) {
         if (atOnce < 1) {
             throw new IllegalArgumentException("nobody would ever start: at_once=" + atOnce);
         }
@@ -68,7 +68,7 @@ final class StartQueue {
      * @param since      when the start was first requested
      * @param onAdmitted runs if the ticket is admitted later, on the thread that makes room; must not block
      */
-    synchronized Ticket join(Instant since, Runnable onAdmitted) {
+    public synchronized Ticket join(Instant since, Runnable onAdmitted) {
         Ticket ticket = new Ticket(since, onAdmitted);
         if (admitted < atOnce) {
             admitted++;

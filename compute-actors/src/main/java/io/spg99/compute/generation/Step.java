@@ -32,6 +32,8 @@ enum Step {
     READ_LOGINS("UPKEEP"),
     /** Lets the sessions continue that have changed a login. */
     RELEASE_SESSIONS("LOGINS"),
+    /** Reads and updates the tables of scheduled jobs. */
+    POLL_JOBS,
     /** Stores the logical slots. */
     STORE_SLOTS,
     /** Fetches the WAL of earlier generations for the logical slots. */

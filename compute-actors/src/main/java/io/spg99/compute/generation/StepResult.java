@@ -1,8 +1,10 @@
 package io.spg99.compute.generation;
 
+import io.spg99.compute.job.JobTables;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +33,10 @@ sealed interface StepResult {
 
     /** @param subscribed whether a subscription is enabled */
     record LoginsRead(LoginReader.Batch batch, boolean subscribed, List<String> subscriptions) implements StepResult {}
+
+    /** @param files of the sessions that wait for this poll. It has either a state or a problem */
+    record JobsPolled(List<Path> files, Optional<JobTables.State> state, Optional<String> problem)
+            implements StepResult {}
 
     record FinalCommitPrepared(FinalCommit finalCommit) implements StepResult {}
 

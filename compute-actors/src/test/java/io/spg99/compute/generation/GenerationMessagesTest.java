@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.ComputeMessage;
+import io.spg99.compute.job.JobReport;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.replica.Replica;
@@ -103,6 +104,8 @@ public class GenerationMessagesTest {
                 GenerationCommand.LoginsKnown.INSTANCE,
                 new GenerationCommand.LoginsSaved(7, true),
                 new GenerationCommand.LookAtStatements(List.of("12.34")),
+                new GenerationCommand.RunJobs(3, Instant.EPOCH),
+                new GenerationCommand.JobsSaved(5, true),
                 GenerationCommand.HandOver.INSTANCE,
                 GenerationCommand.Maintain.INSTANCE,
                 GenerationCommand.MaintainAtStop.INSTANCE,
@@ -137,6 +140,20 @@ public class GenerationMessagesTest {
                 GenerationEvent.class,
                 new GenerationEvent.InLine(4),
                 new GenerationEvent.AwaitsRoom(4, "no memory", true),
+                new GenerationEvent.Jobs(
+                        4,
+                        5,
+                        3,
+                        true,
+                        new JobReport(
+                                Optional.of(Instant.EPOCH),
+                                Optional.of(Duration.ofMillis(-7)),
+                                List.of("job 1"),
+                                Optional.of("job 2"),
+                                List.of(Duration.ofMillis(20)),
+                                1,
+                                List.of("job 3 has failed"),
+                                Optional.empty())),
                 new GenerationEvent.SleepWanted(4),
                 new GenerationEvent.MoveWanted(4, 1L << 33),
                 new GenerationEvent.Accepting(4, new WriterAddress("10.0.0.1", 5432, "/run/spg99/db/4")),

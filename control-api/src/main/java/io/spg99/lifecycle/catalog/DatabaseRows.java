@@ -28,6 +28,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -55,6 +56,7 @@ public final class DatabaseRows implements DatabaseCatalog {
     private final EventRows events;
     private final LogRows logs;
     private final StatementRows statements;
+    private final JobRows jobs;
     private final Batches<Projection> projections;
 
     private record Projection(DatabaseView view, long sequence, OperationReport operations) {}
@@ -74,6 +76,7 @@ public final class DatabaseRows implements DatabaseCatalog {
         this.sql = sql;
         this.clock = clock;
         this.logins = logins;
+        this.jobs = new JobRows(sql, clock);
         this.projections = new Batches<>(sql, DatabaseRows::project);
     }
 
@@ -154,6 +157,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                 AllowedAddressRows.write(connection, spec.databaseId(), allowedAddresses);
             }
             further.run(connection);
+            jobs.begin(connection, spec);
             if (spec.from().isPresent()) {
                 Migrations.record(connection, Feature.HISTORY.format());
             }
@@ -315,6 +319,25 @@ public final class DatabaseRows implements DatabaseCatalog {
                 ? "INSERT INTO catalog.subscriber SELECT id FROM catalog.database WHERE id = ? ON CONFLICT DO NOTHING"
                 : "DELETE FROM catalog.subscriber WHERE database_id = ?";
         return sql.update(change, databaseId);
+    }
+
+    public JobRows jobs() {
+        return jobs;
+    }
+
+    @Override
+    public CompletionStage<Done> nextJob(String databaseId, int generation, long report, Optional<Instant> time) {
+        return jobs.save(databaseId, generation, report, time);
+    }
+
+    @Override
+    public CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
+        return jobs.markInDoubt(databaseId, generation);
+    }
+
+    @Override
+    public CompletionStage<Boolean> hasJobs(List<String> databaseIds) {
+        return jobs.of(databaseIds).thenApply(times -> !times.isEmpty());
     }
 
     static DatabaseRow row(ResultSet row) throws SQLException {

@@ -26,7 +26,7 @@ public enum Format {
 
     /** A node without it would take a manifest with patches for damaged. */
     V9(9, "reads-format-9", 16),
-    /** A node without it would refuse the WAL of PostgreSQL 18, and would ignore the build of a new database. */
+    /** A node without it would refuse the WAL of PostgreSQL 18, ignore a new database's build, and run no job. */
     V11(11, "reads-format-11", 17);
 
     private final int number;

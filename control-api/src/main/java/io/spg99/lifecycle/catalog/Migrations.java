@@ -93,6 +93,7 @@ final class Migrations {
                     statement.execute(script("tenant-locales.sql"));
                     statement.execute(script("first-databases.sql"));
                     statement.execute(script("unshared-owners.sql"));
+                    statement.execute(script("jobs.sql"));
                     statement.execute(script("upgrades.sql").formatted(WITH_PATCHES, version > 0));
                 }
             } finally {

@@ -59,6 +59,7 @@ record AllDatabasesRoutes(ApiServices services) {
 
     private CompletionStage<List<ObjectNode>> withImports(List<DatabaseView> views) {
         return ImportField.addTo(views.stream().map(DatabaseAnswers::json).toList(), services.catalog())
+                .thenCompose(items -> NextJobField.addTo(items, services.catalog()))
                 .thenCompose(items -> ParentField.update(items, services.catalog()));
     }
 

@@ -33,24 +33,25 @@ record AwakeField(Catalog catalog, Gateways gateways) {
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(1);
 
     /** Returns the field, or nothing if the database is not awake. */
-    CompletionStage<Map<String, ?>> of(DatabaseView view) {
+    CompletionStage<Map<String, ?>> of(DatabaseView view, List<String> jobs) {
         return view.state().equals(Lifecycle.READY.word())
-                ? causes(view).thenApply(causes -> Map.of(NAME, causes))
+                ? causes(view, jobs).thenApply(causes -> Map.of(NAME, causes))
                 : completedStage(Map.of());
     }
 
-    CompletionStage<List<Map<String, Object>>> causes(DatabaseView view) {
+    /** @param jobs a sentence for each scheduled job that keeps the database awake */
+    CompletionStage<List<Map<String, Object>>> causes(DatabaseView view, List<String> jobs) {
         Duration timeout = IdleTimeout.parse(view.idleTimeout()).orElseThrow();
         CompletionStage<Boolean> subscribed = view.readers().subscriptions().isEmpty()
                 ? completedStage(false)
                 : catalog.databases().isSubscriber(view.id());
         return gateways.<Causes>ask(
                         replyTo -> new FindCauses(view.id(), timeout, MAX_CLIENT_CAUSES, replyTo), ANSWER_LIMIT)
-                .thenCombine(subscribed, (answers, subscriber) -> entries(timeout, subscriber, answers));
+                .thenCombine(subscribed, (answers, subscriber) -> entries(timeout, subscriber, jobs, answers));
     }
 
     private static List<Map<String, Object>> entries(
-            Duration timeout, boolean subscriber, Gateways.Answers<Causes> answers) {
+            Duration timeout, boolean subscriber, List<String> jobs, Gateways.Answers<Causes> answers) {
         List<Map<String, Object>> entries = new ArrayList<>();
         if (timeout.equals(IdleTimeout.NEVER)) {
             entries.add(entry("idle_timeout", "its idle_timeout is never"));
@@ -58,6 +59,7 @@ record AwakeField(Catalog catalog, Gateways gateways) {
         if (subscriber) {
             entries.add(entry("subscription", "it has an enabled subscription"));
         }
+        jobs.forEach(job -> entries.add(entry("job", job)));
         merge(answers.received()).forEach(cause -> entries.add(entry(cause)));
         if (answers.missing() > 0) {
             entries.add(entry("unknown", "a Gateway that did not answer, or runs an older release, may have clients"));

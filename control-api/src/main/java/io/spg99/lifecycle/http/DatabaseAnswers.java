@@ -26,7 +26,7 @@ record DatabaseAnswers(ApiServices services) {
         json.remove("more");
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             if (!json.has(setting.field()) && setting != DatabaseSetting.ALLOWED_ADDRESSES) {
-                json.putPOJO(setting.field(), setting.type().json(setting.valueIn(view.more())));
+                json.set(setting.field(), Json.MAPPER.valueToTree(setting.type().json(setting.valueIn(view.more()))));
             }
         }
         return json;
@@ -61,6 +61,7 @@ record DatabaseAnswers(ApiServices services) {
             ObjectNode json = AddressesField.with(view, allowed);
             more.forEach(json::putPOJO);
             return ImportField.addTo(List.of(json), services.catalog())
+                    .thenCompose(one -> NextJobField.addTo(one, services.catalog()))
                     .thenCompose(one -> ParentField.update(one, services.catalog()))
                     .thenCompose(one -> ReadersFields.addDsn(one, services))
                     .thenApply(done -> Responses.json(status, json)

@@ -159,6 +159,7 @@ final class DatabaseRoutes {
                         .map(view -> AddressesField.with(view, allowed.getOrDefault(view.id(), List.of())))
                         .toList())
                 .thenCompose(items -> ImportField.addTo(items, catalog))
+                .thenCompose(items -> NextJobField.addTo(items, catalog))
                 .thenCompose(items -> ParentField.update(items, catalog))
                 .thenCompose(items -> ReadersFields.addDsn(items, services));
     }
@@ -189,7 +190,8 @@ final class DatabaseRoutes {
     }
 
     private CompletionStage<Map<String, Object>> liveFields(DatabaseReply reply, DatabaseView view, AwakeField awake) {
-        return awake.of(view)
+        List<String> jobs = reply instanceof DatabaseReply.Described shown ? shown.jobs() : List.of();
+        return awake.of(view, jobs)
                 .thenCombine(catalog.logs().newestOfPlatform(view.id(), SlowedWrites.CODE), (causes, slowed) -> {
                     Map<String, Object> fields = new LinkedHashMap<>(causes);
                     slowed.ifPresent(text -> fields.put("writes_slowed", text));

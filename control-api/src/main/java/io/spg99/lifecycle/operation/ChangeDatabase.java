@@ -7,6 +7,7 @@ import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredSettings;
@@ -113,10 +114,16 @@ final class ChangeDatabase {
                             .map(build -> new ChangeBuild(services).move(caller, found, view, build))
                             .orElseGet(() -> new SettingRules(services, caller.apiKey())
                                     .forChange(request.values(), view, allowed)
-                                    .thenCompose(
-                                            wanted -> databases.change(found.id(), wanted.tunables(), wanted.size())))
+                                    .thenCompose(wanted -> apply(view, wanted)))
                             .thenCompose(reply -> setAddresses(caller, found, allowed, request.values(), reply));
                 }));
+    }
+
+    /** The catalog must count the jobs as due before they are on, because it may not know their time. */
+    private CompletionStage<DatabaseReply> apply(DatabaseView view, Sizing.Result wanted) {
+        boolean turnsJobsOn = JobSetting.isOn(wanted.tunables().more()) && !JobSetting.isOn(view.more());
+        CompletionStage<?> marked = turnsJobsOn ? catalog.databases().jobs().markDue(view.id()) : completedStage(false);
+        return marked.thenCompose(done -> databases.change(view.id(), wanted.tunables(), wanted.size()));
     }
 
     /** Only the catalog has the addresses. They change after the actor has accepted the other settings. */

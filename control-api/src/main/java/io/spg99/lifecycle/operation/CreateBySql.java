@@ -86,7 +86,7 @@ final class CreateBySql {
             case Caller.Key holder ->
                 throw new IllegalArgumentException("an API key asks for a branch, and not for a template");
         };
-        return wanted.thenCompose(this::unlessItExists);
+        return wanted.thenCompose(this::unlessItExists).thenCompose(creations::withStoppedJobs);
     }
 
     /** Returns empty for an empty database. A maintenance database is empty until its first login. */
@@ -199,7 +199,8 @@ final class CreateBySql {
     private CompletionStage<Created> add(Wanted wanted) {
         Optional<DatabaseRow> template = wanted.template().map(Entry::row);
         CompletionStage<CreateDatabase.Planned> plan = template.isPresent()
-                ? creations.plan(caller, tenant, wanted.request(), template)
+                ? withJobsOf(template.get(), wanted.request())
+                        .thenCompose(request -> creations.plan(caller, tenant, request, template))
                 : creations.planEmpty(caller, tenant, wanted.request());
         // The roles are shared before the template is copied, which may be the database that has them.
         return plan.thenCompose(planned -> services.sharing()
@@ -207,6 +208,19 @@ final class CreateBySql {
                 .thenCompose(roles -> withTemplate(
                                 services, roles.fromBranch() ? planned.spec() : sharingRoles(planned.spec()), template)
                         .thenCompose(spec -> store(wanted, spec, roles))));
+    }
+
+    /** A plain CREATE DATABASE copies template1, and nobody takes that for a copy whose jobs are off. */
+    private CompletionStage<NewDatabase> withJobsOf(DatabaseRow template, NewDatabase request) {
+        if (!DatabaseNames.isStandard(template.spec().name())) {
+            return completedStage(request);
+        }
+        return services.catalog().databases().jobs().mayHaveJobs(template.id()).thenApply(may -> {
+            Map<DatabaseSetting, String> settings = new EnumMap<>(DatabaseSetting.class);
+            settings.putAll(request.settings());
+            settings.put(DatabaseSetting.JOBS, String.valueOf(!may));
+            return with(request, settings);
+        });
     }
 
     /** An older node ignores the setting, so it needs no format until a role is shared. */

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.operation.NewDatabase.Created;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.DatabaseSetting;
@@ -104,8 +105,8 @@ final class CreateDatabase {
         return services.keptLimit()
                 .requireRoom(catalog, tenant, name)
                 .thenCompose(room -> parent.map(row -> rules.forBranch(request.settings(), row.shown()))
-                        .orElseGet(
-                                () -> withDefaultLocale(caller, tenant, request).thenCompose(rules::forNew)))
+                        .orElseGet(() -> withDefaultLocale(caller, tenant, request)
+                                .thenCompose(bringsData(request) ? rules::forCopy : rules::forNew)))
                 .thenCompose(initial -> request.group()
                         .map(services.placement()::require)
                         .orElseGet(services.placement()::forNewDatabase)
@@ -121,10 +122,7 @@ final class CreateDatabase {
      * locale of its own database. An import and an adopted timeline have the order of their data.
      */
     CompletionStage<Map<DatabaseSetting, String>> withDefaultLocale(Caller caller, Tenant tenant, NewDatabase request) {
-        boolean bringsData = request.contents() instanceof NewDatabase.Adopted
-                || (request.contents() instanceof NewDatabase.Empty empty
-                        && empty.importSource().isPresent());
-        if (bringsData || request.settings().containsKey(DatabaseSetting.LOCALE)) {
+        if (bringsData(request) || request.settings().containsKey(DatabaseSetting.LOCALE)) {
             return completedStage(request.settings());
         }
         Optional<String> ofSession = caller instanceof Caller.Session session
@@ -139,6 +137,12 @@ final class CreateDatabase {
                     .ifPresent(locale -> settings.put(DatabaseSetting.LOCALE, locale));
             return settings;
         });
+    }
+
+    private static boolean bringsData(NewDatabase request) {
+        return request.contents() instanceof NewDatabase.Adopted
+                || (request.contents() instanceof NewDatabase.Empty empty
+                        && empty.importSource().isPresent());
     }
 
     private CompletionStage<Created> addEmpty(Planned planned, NewDatabase.Empty contents, boolean start) {
@@ -172,8 +176,23 @@ final class CreateDatabase {
                             .thenCompose(supported -> services.builds().forBranch(source, request.postgres()))
                             .thenCompose(build -> addBranch(caller, planned.on(build), copy, request.start()))
                             .thenApply(made -> new Created(
-                                    made.spec(), made.applied().from(Sources.shown(source, from.moment())), true));
+                                    made.spec(), made.applied().from(Sources.shown(source, from.moment())), true))
+                            .thenCompose(this::withStoppedJobs);
                 });
+    }
+
+    /** Says so if the source of a new copy has jobs, and they do not run in the copy. */
+    CompletionStage<Created> withStoppedJobs(Created made) {
+        DatabaseSpec spec = made.spec();
+        if (spec.from().isEmpty() || JobSetting.isOn(spec.tunables().more())) {
+            return completedStage(made);
+        }
+        return catalog.databases()
+                .hasJobs(List.of(spec.from().get().source().databaseId()))
+                .thenApply(has -> has
+                        ? new Created(
+                                spec, made.applied().losing(List.of(JobSetting.loss(spec.tenant(), spec.name()))), true)
+                        : made);
     }
 
     /** A slow branch is answered in the state {@code creating}, so that the client has its DSN. */

@@ -46,6 +46,17 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
         return initial(named, services.initialValue());
     }
 
+    /** For a database that gets the data of another one, whose jobs may still run there. */
+    CompletionStage<Initial> forCopy(Map<DatabaseSetting, String> named) {
+        return initial(named, this::valueOfCopy);
+    }
+
+    private String valueOfCopy(DatabaseSetting setting) {
+        return setting == DatabaseSetting.JOBS
+                ? "false"
+                : services.initialValue().apply(setting);
+    }
+
     CompletionStage<Initial> forBranch(Map<DatabaseSetting, String> named, DatabaseView parent) {
         named.forEach((setting, value) -> requireParentsValue(setting, parent, value));
         RoleSharing.requireOffInBranch(named);
@@ -56,7 +67,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
                         named,
                         setting -> setting.is(Trait.INHERITED)
                                 ? StoredSettings.value(setting, parent, addresses)
-                                : services.initialValue().apply(setting)));
+                                : valueOfCopy(setting)));
     }
 
     private CompletionStage<Initial> initial(

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.sibling;
 
 import io.spg99.compute.sibling.SiblingAnswer;
 import io.spg99.compute.sibling.SiblingRequest;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.operation.Applied;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Change;
@@ -25,6 +26,9 @@ record Statement(SiblingRequest request, Caller.Session caller, DatabaseOperatio
                         .create(caller, newDatabase(target, options))
                         .thenApply(created -> options.locale()
                                 .notice()
+                                .or(() -> created.applied().losses().stream()
+                                        .findFirst()
+                                        .map(Loss::message))
                                 .map(text -> SiblingAnswer.notice(text, ""))
                                 .orElse(SiblingAnswer.DONE));
             }

@@ -77,7 +77,7 @@ class FormatTest {
     @Test
     void theTableHasEveryFormatThatASettingDeclares() {
         assertEquals(
-                List.of(Format.V5, Format.V7, Format.V8),
+                List.of(Format.V5, Format.V7, Format.V8, Format.V11),
                 Stream.of(DatabaseSetting.values())
                         .flatMap(setting -> setting.oldestFormat().stream())
                         .map(Format::numbered)

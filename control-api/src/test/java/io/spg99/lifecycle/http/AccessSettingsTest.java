@@ -47,6 +47,8 @@ class AccessSettingsTest {
             case REPLICAS, POOL_MODE, ROLE_POOL_MODE -> Optional.empty();
             // These decide how long data exists. Reading the history needs can_create_db.
             case HISTORY_RETENTION, EXPIRES_AT, PROTECTED -> Optional.empty();
+            // A job gives no client access. Turning jobs on has a guard of its own.
+            case JOBS -> Optional.empty();
             case LOCALE, LC_CTYPE -> Optional.empty();
         };
     }
@@ -75,6 +77,15 @@ class AccessSettingsTest {
 
     private static void assertAccepted(TestApi.Answer answer) {
         assertEquals(2, answer.status() / 100, answer::body);
+    }
+
+    @Test
+    void turningJobsOnNeedsTheRightToCreateDatabases() {
+        String path = TENANT + "/dbs/paused";
+        assertAccepted(API.send("PUT", path, "{}"));
+        assertAccepted(weak.send("PATCH", path, "{\"jobs\": false}"));
+        assertRefused(weak.send("PATCH", path, "{\"jobs\": true}"));
+        assertAccepted(API.send("PATCH", path, "{\"jobs\": true}"));
     }
 
     @ParameterizedTest

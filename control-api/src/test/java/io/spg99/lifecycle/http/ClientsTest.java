@@ -140,7 +140,10 @@ class ClientsTest {
         ClusterNodes nodes = () -> Collections.nCopies(
                 gatewayNodes, new ClusterNodes.ClusterNode("gw", "gw:17355", List.of("gateway"), "0.3.0", "up"));
         return new AwakeField(services.catalog(), new Gateways(api.kit().system(), nodes))
-                .causes(Json.MAPPER.convertValue(json, DatabaseView.class)).toCompletableFuture().join().stream()
+                        .causes(Json.MAPPER.convertValue(json, DatabaseView.class), List.of())
+                        .toCompletableFuture()
+                        .join()
+                        .stream()
                         .<Object>map(cause -> cause.getOrDefault("message", ""))
                         .toList();
     }

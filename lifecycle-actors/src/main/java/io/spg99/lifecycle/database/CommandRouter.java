@@ -157,6 +157,10 @@ record CommandRouter(
             case Describe describe -> runNow(() -> parts.status.onDescribe(describe.replyTo()));
             case Look look -> runNow(() -> parts.statements.onLook(database, look));
             case Start start -> perform(database, parts.waking.onStart(database, start.subscribed(), start.replyTo()));
+            case Database.JobsDue due ->
+                perform(
+                        database,
+                        parts.status.acceptAfter(Step.act(() -> parts.jobs.onDue(due.since())), due.replyTo()));
             case Stop stop -> perform(database, parts.stopping.onStop(database, stop.replyTo()));
             case Disconnect disconnect ->
                 perform(database, parts.stopping.onDisconnect(database, disconnect.replyTo()));
@@ -339,6 +343,11 @@ record CommandRouter(
     }
 
     private Effect<DatabaseEvent, DatabaseState> onGenerationEvent(Existing database, GenerationEvent event) {
+        if (event instanceof GenerationEvent.Jobs report) {
+            return runNow(() -> parts.computes
+                    .ref(report.generation())
+                    .ifPresent(writer -> parts.jobs.onReport(database, report, writer)));
+        }
         return event instanceof GenerationEvent.Checkpointed
                 ? runNow(() -> parts.checkpoints.release(database))
                 : perform(database, parts.computeEvents.onEvent(database, event));
@@ -395,6 +404,9 @@ record CommandRouter(
                 perform(database, parts.historyEvents.onElapsed(database, timer));
             case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
             case TELL_WAKE -> runNow(() -> parts.projection.publish(database));
+            case JOBS -> perform(database, Step.act(parts.jobs::onTimer));
+            case JOB_WAKE -> perform(database, Step.NOTHING);
+            case JOB_WAKE_HELD -> perform(database, Step.act(parts.jobs::releaseWake));
             case PROJECT -> runNow(() -> parts.projection.project(database));
         };
     }
@@ -420,12 +432,14 @@ record CommandRouter(
             step.then().accept(database);
             lag.update(database, parts.storage);
             parts.replicas.update(database);
+            parts.jobs.proceed(database);
             parts.projection.removeEndedTrouble(database);
             return effects.none();
         }
         return persist(database, step.reason(), step.events().toArray(DatabaseEvent[]::new))
                 .thenRun((DatabaseState state) -> {
                     step.then().accept((Existing) state);
+                    parts.jobs.proceed((Existing) state);
                     parts.projection.removeEndedTrouble((Existing) state);
                 });
     }
@@ -436,6 +450,9 @@ record CommandRouter(
         return effects.persist(all).thenRun((DatabaseState after) -> {
             actor.log().name(after);
             parts.replicas.onPersisted(after, all);
+            if (before instanceof Existing from && after instanceof Existing to) {
+                parts.jobs.onPersisted(from, to, all);
+            }
             parts.projection.onPersisted(before, after, all, reason);
             lag.update(after, parts.storage);
             parts.historyEvents.proceedLater();

@@ -129,6 +129,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
         }
     }
 
+    /** The catalog's time of the next scheduled job has come; answered at once. */
+    public record JobsDue(Instant since, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
+
     /** Stops the writer, or cancels its start; answered at once. */
     public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
@@ -365,6 +369,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
 
     private void onPreRestart(DatabaseState state) {
         lag.clear();
+        router.parts().jobs.releaseWake();
         actor.openRequests().takeBegun().forEach(request -> router.answerAtOnce(state, request));
         recovered = false;
     }
@@ -372,6 +377,7 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Before the end of the recovery, {@code state} is incomplete. {@link OpenRequests} then refuses the requests. */
     private void onPostStop(DatabaseState state) {
         lag.clear();
+        router.parts().jobs.releaseWake();
         if (recovered) {
             actor.openRequests().takeAll().forEach(request -> router.answerAtOnce(state, request));
         }

@@ -7,6 +7,7 @@ import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.OperationReport;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,6 +80,21 @@ public interface DatabaseCatalog {
     /** Saves whether a database must be awake because it has an enabled subscription. */
     default CompletionStage<Done> subscribed(String databaseId, boolean subscribed) {
         return CompletableFuture.completedStage(Done.getInstance());
+    }
+
+    /** Saves the time of a database's next scheduled job, unless the catalog has a later report of a writer. */
+    default CompletionStage<Done> nextJob(String databaseId, int generation, long report, Optional<Instant> time) {
+        return CompletableFuture.completedStage(Done.getInstance());
+    }
+
+    /** Counts a database's jobs as due, unless it has never had any, or a later generation has reported them. */
+    default CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
+        return CompletableFuture.completedStage(Done.getInstance());
+    }
+
+    /** Returns whether one of these databases is known to have an active job. */
+    default CompletionStage<Boolean> hasJobs(List<String> databaseIds) {
+        return CompletableFuture.completedStage(false);
     }
 
     /** Returns the logins that were saved for a database. */

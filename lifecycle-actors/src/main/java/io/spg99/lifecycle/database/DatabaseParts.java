@@ -15,6 +15,7 @@ import io.spg99.lifecycle.database.history.HistoryEventHandler;
 import io.spg99.lifecycle.database.history.HistoryQuestions;
 import io.spg99.lifecycle.database.history.Restoration;
 import io.spg99.lifecycle.database.history.TimelineSwitch;
+import io.spg99.lifecycle.database.job.JobScheduler;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Deletions;
 import io.spg99.lifecycle.database.provisioning.Removal;
@@ -68,6 +69,7 @@ final class DatabaseParts {
     final Failover failover;
     final Waking waking;
     final FullNode fullNode;
+    final JobScheduler jobs;
     final Creation creation;
     final Removal removal;
     final Deletions deletions;
@@ -156,6 +158,7 @@ final class DatabaseParts {
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);
         renaming = new Renaming(actor, stopping, status);
         fullNode = new FullNode(actor, computes, pools, demand, replicas, stopping, moving);
+        jobs = new JobScheduler(actor, computes, pools, demand, handoff, stopping);
         computeEvents = new ComputeEventHandler(
                 actor,
                 computes,

@@ -5,6 +5,8 @@ import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.preflight.Obstacle;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** What a Database actor answers. */
@@ -28,9 +30,18 @@ public sealed interface DatabaseReply extends LifecycleMessage {
      *
      * @param keptFor  how long a deletion by the API would keep the data
      * @param recovery the estimated time of a recovery of a running database
+     * @param jobs     a sentence for each scheduled job that keeps the database awake
      */
-    record Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery)
+    record Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery, List<String> jobs)
             implements DatabaseReply {
+        public Described {
+            jobs = List.copyOf(Objects.requireNonNullElse(jobs, List.of()));
+        }
+
+        public Described(DatabaseView view, Optional<Duration> keptFor, Optional<Duration> recovery) {
+            this(view, keptFor, recovery, List.of());
+        }
+
         public Described(DatabaseView view, Optional<Duration> keptFor) {
             this(view, keptFor, Optional.empty());
         }

@@ -51,7 +51,52 @@ public record DatabaseServices(
         Clock clock,
         HistoryServices historyServices,
         Relocation relocation,
-        Optional<ReplicaServices> replicas) {
+        Optional<ReplicaServices> replicas,
+        SchedulerServices scheduler) {
+
+    /** A released constructor, from before scheduled jobs. */
+    public DatabaseServices(
+            Function<TimelineBase, Behavior<QuorumCommand>> quorum,
+            BiFunction<GenerationSpec, ActorRef<GenerationEvent>, Behavior<GenerationCommand>> generation,
+            Function<ActorRef<PoolsEvent>, Behavior<PoolsCommand>> pools,
+            TimelineStore timelines,
+            PageserverDirectory pageservers,
+            DatabaseCatalog catalog,
+            ColdStarts coldStarts,
+            HandoffMetrics handoffs,
+            Meter meter,
+            Function<Profile, io.spg99.compute.generation.Profile> profiles,
+            boolean enforced,
+            String workerId,
+            DatabaseTimings timings,
+            HandoffTimings handoffTimings,
+            AutoscalerSettings autoscaler,
+            Clock clock,
+            HistoryServices history,
+            Relocation relocation,
+            Optional<ReplicaServices> replicas) {
+        this(
+                quorum,
+                generation,
+                pools,
+                timelines,
+                pageservers,
+                catalog,
+                coldStarts,
+                handoffs,
+                meter,
+                profiles,
+                enforced,
+                workerId,
+                timings,
+                handoffTimings,
+                autoscaler,
+                clock,
+                history,
+                relocation,
+                replicas,
+                SchedulerServices.unmeasured());
+    }
 
     /** A released constructor, from before read replicas. */
     public DatabaseServices(
@@ -182,15 +227,19 @@ public record DatabaseServices(
 
     /** Returns these services with another catalog, and with other counters of starts and usage. */
     public DatabaseServices with(DatabaseCatalog otherCatalog, ColdStarts otherStarts, Meter otherMeter) {
-        return with(otherCatalog, otherStarts, otherMeter, historyServices, replicas);
+        return with(otherCatalog, otherStarts, otherMeter, historyServices, replicas, scheduler);
     }
 
     public DatabaseServices with(HistoryServices otherHistory) {
-        return with(catalog, coldStarts, meter, otherHistory, replicas);
+        return with(catalog, coldStarts, meter, otherHistory, replicas, scheduler);
     }
 
     public DatabaseServices with(ReplicaServices otherReplicas) {
-        return with(catalog, coldStarts, meter, historyServices, Optional.of(otherReplicas));
+        return with(catalog, coldStarts, meter, historyServices, Optional.of(otherReplicas), scheduler);
+    }
+
+    public DatabaseServices with(SchedulerServices otherScheduler) {
+        return with(catalog, coldStarts, meter, historyServices, replicas, otherScheduler);
     }
 
     private DatabaseServices with(
@@ -198,7 +247,8 @@ public record DatabaseServices(
             ColdStarts otherStarts,
             Meter otherMeter,
             HistoryServices otherHistory,
-            Optional<ReplicaServices> otherReplicas) {
+            Optional<ReplicaServices> otherReplicas,
+            SchedulerServices otherScheduler) {
         return new DatabaseServices(
                 quorum,
                 generation,
@@ -218,7 +268,8 @@ public record DatabaseServices(
                 clock,
                 otherHistory,
                 relocation,
-                otherReplicas);
+                otherReplicas,
+                otherScheduler);
     }
 
     /** Returns how often the platform was recovered from its bucket. */

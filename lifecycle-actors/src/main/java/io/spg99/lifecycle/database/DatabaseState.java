@@ -46,6 +46,7 @@ import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Deletion;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
@@ -93,6 +94,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
      * @param known what is known of the timeline; empty until its first report
      * @param past empty for a database that began empty and has had one timeline and no restore point
      * @param deletion empty unless the database is hidden, or was undeleted
+     * @param jobsOnSince when the setting {@code jobs} was last turned on; empty if it never was off
      */
     record Existing(
             Lifecycle lifecycle,
@@ -108,8 +110,43 @@ public sealed interface DatabaseState extends LifecycleMessage {
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Scaling> scale,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Measures> known,
             @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Timelines> past,
-            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deletion> deletion)
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Deletion> deletion,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> jobsOnSince)
             implements DatabaseState {
+
+        /** A database whose jobs were never turned on again. */
+        public Existing(
+                Lifecycle lifecycle,
+                DatabaseSpec spec,
+                Optional<BaseMade> base,
+                int generation,
+                Optional<WriterAddress> writer,
+                int configured,
+                int failures,
+                Optional<String> lastError,
+                Instant createdAt,
+                Optional<Instant> lastUsed,
+                Optional<Scaling> scale,
+                Optional<Measures> known,
+                Optional<Timelines> past,
+                Optional<Deletion> deletion) {
+            this(
+                    lifecycle,
+                    spec,
+                    base,
+                    generation,
+                    writer,
+                    configured,
+                    failures,
+                    lastError,
+                    createdAt,
+                    lastUsed,
+                    scale,
+                    known,
+                    past,
+                    deletion,
+                    Optional.empty());
+        }
 
         /** A database that was never deleted. */
         public Existing(
@@ -259,13 +296,16 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return with(draft -> draft.lifecycle = next);
         }
 
-        private Existing tuned(Tunables tunables) {
+        private Existing tuned(Tunables tunables, Instant at) {
+            boolean turnsJobsOn = JobSetting.isOn(tunables.more())
+                    && !JobSetting.isOn(spec.tunables().more());
             // A writer that was lost before it became ready may have stored slots, which the next one must remove.
             boolean mayHaveSlots =
                     spec.tunables().readers().logicalReplication() && !GenerationSpec.isLogical(configured);
             return with(draft -> {
                 draft.spec = spec.with(tunables);
                 draft.configured = mayHaveSlots ? 0 : configured;
+                draft.jobsOnSince = turnsJobsOn ? Optional.of(at) : jobsOnSince;
             });
         }
 
@@ -442,6 +482,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
         private Optional<Measures> known;
         private Optional<Timelines> past;
         private Optional<Deletion> deletion;
+        private Optional<Instant> jobsOnSince;
 
         private Draft(Existing from) {
             createdAt = from.createdAt;
@@ -458,6 +499,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             known = from.known;
             past = from.past;
             deletion = from.deletion;
+            jobsOnSince = from.jobsOnSince;
         }
 
         private void serves(WriterAddress address, int version) {
@@ -482,7 +524,8 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     scale,
                     known,
                     past,
-                    deletion);
+                    deletion,
+                    jobsOnSince);
         }
     }
 
@@ -515,7 +558,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case DatabaseCreated e -> database;
             case BaseMade e -> database.withBase(e);
             case TimelineCreated e -> database;
-            case TunablesChanged e -> database.tuned(e.tunables());
+            case TunablesChanged e -> database.tuned(e.tunables(), e.at());
             case DatabaseRenamed e -> database.renamed(e.name());
             case GenerationStarting e -> database.starting(e.generation());
             case ProfileChosen e -> database.chosen(e.profile(), e.reason());

@@ -30,6 +30,11 @@ public interface Databases {
         return start(databaseId);
     }
 
+    /** Lets a database run its scheduled jobs, and wakes it for them. Only a node of format 11 knows this request. */
+    default CompletionStage<DatabaseReply> runJobs(String databaseId, Instant dueSince) {
+        return start(databaseId);
+    }
+
     CompletionStage<DatabaseReply> stop(String databaseId);
 
     /** Like {@link #stop}, but also ends the pooled sessions. Only a node of format 7 knows this request. */

@@ -199,6 +199,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<DatabaseReply> runJobs(String databaseId, Instant dueSince) {
+        return ask(databaseId, replyTo -> new Database.JobsDue(dueSince, replyTo), askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> disconnect(String databaseId) {
         return ask(databaseId, Database.Disconnect::new, askTimeout);
     }

@@ -36,6 +36,11 @@ public enum Action {
                 || this == UPGRADE;
     }
 
+    /** Returns whether the database's next times of jobs may be older than runs that have happened. */
+    public boolean stopsJobs() {
+        return this == RESTORE || this == RESET || this == RECOVERY;
+    }
+
     /** Returns the action that gives the database with this ID a timeline from this copy. */
     public static Action of(Copy from, String databaseId) {
         if (from.build().isPresent()) {

@@ -81,6 +81,9 @@ public sealed interface Fact {
     /** The subscription has a connection to its source. */
     record Subscription(String name) implements Fact {}
 
+    /** The database, or the source of its new timeline, has scheduled jobs. */
+    record Jobs(String tenant, String database) implements Fact {}
+
     /** The role can log in now, and cannot on the new timeline. */
     record MissingLogin(String role) implements Fact {}
 

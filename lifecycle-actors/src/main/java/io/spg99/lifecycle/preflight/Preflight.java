@@ -11,6 +11,7 @@ import static io.spg99.lifecycle.preflight.Action.RESTORE;
 import static io.spg99.lifecycle.preflight.Action.TABLE_RESTORE;
 import static io.spg99.lifecycle.preflight.Action.UPGRADE;
 
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.RestorePoint;
@@ -137,6 +138,7 @@ public final class Preflight {
             case Fact.CannotUpgrade cannot -> conflict(is(UPGRADE), cannot.reason());
             case Fact.UnloggedTable table -> Optional.empty();
             case Fact.MissingLogin login -> Optional.empty();
+            case Fact.Jobs jobs -> Optional.empty();
         };
     }
 
@@ -245,6 +247,11 @@ public final class Preflight {
                     "unlogged_table",
                     names(Fact.UnloggedTable.class, Fact.UnloggedTable::name),
                     "The unlogged table %s loses its rows, as it does whenever the database sleeps.");
+        }
+        for (Fact fact : facts) {
+            if (fact instanceof Fact.Jobs jobs && action.stopsJobs()) {
+                losses.add(JobSetting.loss(jobs.tenant(), jobs.database()));
+            }
         }
         return losses;
     }

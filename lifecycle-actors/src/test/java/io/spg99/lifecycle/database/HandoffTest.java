@@ -119,6 +119,35 @@ class HandoffTest {
                 .toList();
     }
 
+    private void reportJobs(long number, String... running) {
+        world.report(new GenerationEvent.Jobs(
+                2, number, 0, false, JobSchedulerTest.report(world, Duration.ofHours(1), List.of(running), List.of())));
+    }
+
+    @Test
+    void givenARunningJob_whenTheWriterIsReadyToHandOver_thenTheHandoffIsPostponed() {
+        reportJobs(1, "job 7");
+        scale(Profile.L3);
+        prepare(3);
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.empty()));
+        assertEquals(
+                "waiting for job 7, which is running",
+                world.expectWritten(DatabaseEvent.HandoffPostponed.class).reason());
+    }
+
+    @Test
+    void givenAWriterThatPreparesItsLastCommit_whenAJobIsDue_thenOnlyItsSuccessorClaimsIt() {
+        reportJobs(1);
+        scale(Profile.L3);
+        prepare(3);
+        world.database.tell(new Database.JobsDue(world.clock.instant(), world.replies.getRef()));
+        world.accepted();
+        drained(freeze());
+        world.say(new GenerationEvent.HandedOver(2));
+        takeOver(3);
+        world.generation.expectMessageClass(GenerationCommand.RunJobs.class);
+    }
+
     @Test
     void givenReady_whenAnotherProfileIsAskedFor_thenEveryStepInOrderAndTheCandidateIsTheWriter() {
         scale(Profile.L3);

@@ -107,6 +107,7 @@ class ShardedDatabasesTest {
                 new Database.ClientWaits(new ClientOrigin("web", "10.0.0.7", "cron")),
                 new Database.Start(replies.getRef()),
                 new Database.Start(true, replies.getRef()),
+                new Database.JobsDue(Instant.EPOCH, replies.getRef()),
                 new Database.Stop(replies.getRef()),
                 new Database.Change(Samples.TUNABLES, Optional.of(Profile.L2), replies.getRef()),
                 new Database.Scale(Profile.L3, replies.getRef()),

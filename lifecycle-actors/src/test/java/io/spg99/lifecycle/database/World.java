@@ -146,6 +146,11 @@ final class World {
     final AtomicBoolean hasSmallNodes = new AtomicBoolean();
     final AtomicInteger refusals = new AtomicInteger();
 
+    /** Whether other databases of the node wait for their start. */
+    final AtomicBoolean clientsWait = new AtomicBoolean();
+
+    final SchedulerServices scheduler = SchedulerServices.of(1, clientsWait::get, meters);
+
     final AtomicReference<DatabaseTimings> timings;
 
     private final AtomicInteger heard = new AtomicInteger();
@@ -248,6 +253,7 @@ final class World {
                                         .map(spec -> generation(spec, adopter));
                             }
                         })
+                .with(scheduler)
                 .with(ReplicaServices.from(
                         CONFIG,
                         new ReplicaPlacement(kit.system().address(), PeerNodes.UNKNOWN, writer -> Optional.empty()),
@@ -705,6 +711,9 @@ final class World {
         final Map<String, LongOperation> operations = new ConcurrentHashMap<>();
         final List<OperationReport.Ended> reportsAfterStart = new CopyOnWriteArrayList<>();
         final AtomicInteger loginFailures = new AtomicInteger();
+        final List<Optional<Instant>> nextJobs = new CopyOnWriteArrayList<>();
+        final List<Integer> jobsInDoubt = new CopyOnWriteArrayList<>();
+        final AtomicInteger jobFailures = new AtomicInteger();
         final AtomicInteger removed = new AtomicInteger();
         final AtomicInteger failures = new AtomicInteger();
 
@@ -751,6 +760,21 @@ final class World {
         @Override
         public CompletionStage<Done> logins(String databaseId, LoginScope scope, List<GenerationEvent.Login> known) {
             logins.addAll(known);
+            return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Done> nextJob(String databaseId, int generation, long report, Optional<Instant> time) {
+            if (jobFailures.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+                return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
+            }
+            nextJobs.add(time);
+            return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
+            jobsInDoubt.add(generation);
             return CompletableFuture.completedStage(Done.getInstance());
         }
 

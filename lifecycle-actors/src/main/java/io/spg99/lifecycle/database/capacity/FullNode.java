@@ -77,7 +77,8 @@ public final class FullNode {
         if (told.filter(last -> last.generation() == generation).isEmpty()) {
             servingSince = actor.now();
         }
-        boolean staysAwake = database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed();
+        boolean staysAwake =
+                database.spec().tunables().idleTimeout().isZero() || demand.isSubscribed() || demand.hasJobs();
         // The client that has woken the database may have asked long before it could begin.
         Instant used = demand.lastUsed().filter(servingSince::isBefore).orElse(servingSince);
         return Optional.of(new Told(generation, staysAwake ? Optional.empty() : Optional.of(used)));

@@ -96,6 +96,11 @@ public final class Computes {
         return candidate.map(Child::ref);
     }
 
+    /** Returns the actor of the writer or the candidate that has this number. */
+    public Optional<ActorRef<GenerationCommand>> ref(int generation) {
+        return isWriter(generation) ? writerRef() : candidateRef().filter(any -> isCandidate(generation));
+    }
+
     public void tellWriter(GenerationCommand command) {
         writer.ifPresent(child -> child.ref().tell(command));
     }

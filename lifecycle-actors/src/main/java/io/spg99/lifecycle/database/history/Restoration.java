@@ -29,6 +29,7 @@ import io.spg99.lifecycle.database.timeline.Window;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.storage.history.SealRequest;
@@ -38,6 +39,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -157,6 +159,10 @@ public final class Restoration {
                 .map(RestoreStarted::from);
     }
 
+    private Action action(Existing database) {
+        return RestoreChecks.action(database, running(database));
+    }
+
     private Optional<String> movesTo(Existing database) {
         return running(database).flatMap(Copy::build);
     }
@@ -201,8 +207,11 @@ public final class Restoration {
     /** Clients can add slots and subscriptions for as long as the writer runs, so this is repeated at the end. */
     private void noteLosses(Existing database) {
         List<String> logins = seal.map(SealResult.Made::missingLogins).orElse(List.of());
-        List<Fact.MissingLogin> missing =
-                logins.stream().map(Fact.MissingLogin::new).toList();
+        List<Fact> missing = new ArrayList<>();
+        logins.forEach(role -> missing.add(new Fact.MissingLogin(role)));
+        seal.filter(SealResult.Made::hasJobs)
+                .ifPresent(made -> missing.add(
+                        new Fact.Jobs(database.spec().tenant(), database.spec().name())));
         status.operations()
                 .setLosses(checks.check(database, running(database), missing).losses());
     }
@@ -337,7 +346,8 @@ public final class Restoration {
                         .thenCompose(complete -> Seals.make(actor, complete, loginsOf))
                         .thenCompose(result -> loginsOf.isPresent() && !keepsLogins
                                 ? Seals.withMissingLogins(actor, result)
-                                : CompletableFuture.completedStage(result)),
+                                : CompletableFuture.completedStage(result))
+                        .thenCompose(result -> Seals.withJobs(actor, result, source)),
                 outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
     }
 
@@ -447,10 +457,17 @@ public final class Restoration {
 
     private Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
         noteLosses(database);
-        return timelineSwitch.replace(database, sealed, replacement, formerEnd).andThen(state -> {
-            end(Trigger.REPLACED);
-            wakeAgain();
-        });
+        return timelineSwitch
+                .replace(
+                        database,
+                        sealed,
+                        replacement,
+                        formerEnd,
+                        action(database).stopsJobs())
+                .andThen(state -> {
+                    end(Trigger.REPLACED);
+                    wakeAgain();
+                });
     }
 
     private void wakeAgain() {

@@ -42,6 +42,11 @@ record RestoreChecks(DatabaseContext actor, StorageProgress storage) {
         return check(database, Optional.of(asked), all).obstacle();
     }
 
+    /** @param from empty for the recovery of a platform */
+    static Action action(Existing database, Optional<Copy> from) {
+        return from.map(copy -> Action.of(copy, database.spec().databaseId())).orElse(Action.RECOVERY);
+    }
+
     /**
      * Adds the database's slots and subscriptions to the facts.
      *
@@ -49,7 +54,7 @@ record RestoreChecks(DatabaseContext actor, StorageProgress storage) {
      */
     Verdict check(Existing database, Optional<Copy> from, List<? extends Fact> facts) {
         return Preflight.check(
-                from.map(copy -> Action.of(copy, database.spec().databaseId())).orElse(Action.RECOVERY),
+                action(database, from),
                 Stream.concat(
                                 facts.stream(),
                                 StateFacts.ofReplication(storage.known(database)).stream()

@@ -15,6 +15,7 @@ import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.Lsn;
@@ -37,7 +38,7 @@ public record TimelineSwitch(
         Runnable forgetTimeline) {
 
     /** Returns the step that persists the new timeline and then creates it on the Safekeepers. */
-    Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
+    Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd, boolean stopsJobs) {
         Instant now = actor.now();
         Measures known = storage.known(database);
 
@@ -49,6 +50,10 @@ public record TimelineSwitch(
                 database.nextGeneration() - 1,
                 known.archive().map(Measures.Archive::promised).orElse(0));
         List<DatabaseEvent> events = new ArrayList<>();
+        if (stopsJobs && JobSetting.isOn(database.spec().tunables().more())) {
+            events.add(new DatabaseEvent.TunablesChanged(
+                    JobSetting.turnedOff(database.spec().tunables()), now));
+        }
         replacement
                 .upgrade()
                 .map(upgrade -> UpgradePoints.atEnd(database, upgrade.restorePoint(), formerEnd, now))

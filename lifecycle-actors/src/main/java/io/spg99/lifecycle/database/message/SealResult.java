@@ -9,7 +9,12 @@ import java.util.Optional;
 public sealed interface SealResult {
 
     /** @param broughtBack empty if the new timeline differs only in its data */
-    record Made(Sealed sealed, Optional<BroughtBack> broughtBack, List<String> missingLogins) implements SealResult {
+    record Made(Sealed sealed, Optional<BroughtBack> broughtBack, List<String> missingLogins, boolean hasJobs)
+            implements SealResult {
+
+        public Made(Sealed sealed, Optional<BroughtBack> broughtBack, List<String> missingLogins) {
+            this(sealed, broughtBack, missingLogins, false);
+        }
 
         public Made(Sealed sealed, Optional<BroughtBack> broughtBack) {
             this(sealed, broughtBack, List.of());

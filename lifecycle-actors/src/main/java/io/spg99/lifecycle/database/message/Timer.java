@@ -52,6 +52,12 @@ public enum Timer {
     POINT_ANSWER,
     /** Old history, a restore point, or the whole database, has expired. */
     EXPIRY,
+    /** A scheduled job is due, or the writer has not answered the request to run it. */
+    JOBS,
+    /** The wake for a job may have its turn now. */
+    JOB_WAKE,
+    /** The wake for a job has held up those of other databases for long enough. */
+    JOB_WAKE_HELD,
     /** A failed write to the catalog is due again. */
     PROJECT
 }

@@ -109,6 +109,7 @@ public record ComputeEventHandler(
             case GenerationEvent.Executed executed -> actor.ignoreStale(executed);
             case GenerationEvent.Followed followed -> actor.ignoreStale(followed);
             case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
+            case GenerationEvent.Jobs jobs -> actor.ignoreStale(jobs);
         };
     }
 
@@ -178,6 +179,7 @@ public record ComputeEventHandler(
             case GenerationEvent.Busy busy -> actor.ignoreStale(busy);
             case GenerationEvent.Maintained maintained -> actor.ignoreStale(maintained);
             case GenerationEvent.Checkpointed checkpointed -> actor.ignoreStale(checkpointed);
+            case GenerationEvent.Jobs jobs -> actor.ignoreStale(jobs);
             case GenerationEvent.Figures figures -> actor.ignoreStale(figures);
             // A candidate sends logins only after it has taken over.
             case GenerationEvent.Logins logins -> Step.act(() -> saveLogins(database, logins, computes.candidateRef()));

@@ -59,6 +59,7 @@ import java.util.OptionalInt;
  * PREPARING     the candidate has caught up         pools: WriterComing, where it can be read from
  * PREPARING     Gateways had time to connect        writer: PrepareHandOver
  * PREPARING     it does not answer                  HandoffPostponed; again after a while
+ * PREPARING     a scheduled job is running          HandoffPostponed; again after a while
  * PREPARING     it is ready, no long transaction    FreezeStarted; pools: Freeze
  * FREEZING      at once                             DrainStarted
  * DRAINING      Drained                             WriterStopping; writer: HandOver, pools: WriterGone
@@ -148,6 +149,9 @@ public final class Handoff {
     private boolean logical;
 
     private Departure departure = Departure.NONE;
+
+    /** A scheduled job that the writer is running or claiming. */
+    private Optional<String> job = Optional.empty();
 
     public Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum, MoveRequest move) {
         this.move = move;
@@ -366,6 +370,9 @@ public final class Handoff {
         }
         readying = false;
         actor.timers().cancel(HandoffTimer.ANSWER);
+        if (job.isPresent() && !move.isUrgent(database.generation())) {
+            return postpone("waiting for " + job.get() + ", which is running");
+        }
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
         if (oldest.isPresent() && !move.isUrgent(database.generation())) {
@@ -380,6 +387,15 @@ public final class Handoff {
             return Step.NOTHING;
         }
         return freeze(forMove ? MoveRequest.LEAVE_DRAIN : timings.drainLimit());
+    }
+
+    public void onJobs(Optional<String> running) {
+        job = running;
+    }
+
+    /** Returns true from the moment in which the writer prepares its last commit. No job may begin then. */
+    public boolean isImminent(Existing database) {
+        return readying || awaitsLeave() || database.scaleState().frozen();
     }
 
     /** Returns true if the handoff continues when sharding tells the actor to leave. */

@@ -103,7 +103,8 @@ public final class DatabaseStatus {
                         view(database),
                         Optional.of(
                                 actor.services().historyServices().deletions().periodOf(database)),
-                        storage.recovery(database))
+                        storage.recovery(database),
+                        demand.jobs())
                 : new DatabaseReply.NotFound();
     }
 

@@ -112,6 +112,18 @@ public final class Seals {
         });
     }
 
+    /** Adds whether the database or its source has scheduled jobs. */
+    public static CompletionStage<SealResult> withJobs(
+            DatabaseContext actor, SealResult result, Optional<String> source) {
+        if (!(result instanceof SealResult.Made made)) {
+            return CompletableFuture.completedStage(result);
+        }
+        return actor.services()
+                .catalog()
+                .hasJobs(List.of(actor.id(), source.orElse(actor.id())))
+                .thenApply(has -> new SealResult.Made(made.sealed(), made.broughtBack(), made.missingLogins(), has));
+    }
+
     private static CompletionStage<Optional<List<RoleLogin>>> logins(DatabaseContext actor, TimelineBase base) {
         return actor.services().timelines().logins(base.timeline());
     }

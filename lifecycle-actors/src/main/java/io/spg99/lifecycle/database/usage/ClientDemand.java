@@ -14,12 +14,13 @@ import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
-/** Tracks whether clients or subscriptions want a database's writer, and passes lease commands on to the pools. */
+/** Tracks whether clients, subscriptions or scheduled jobs want a database's writer, and passes lease commands on to the pools. */
 public final class ClientDemand {
 
     private final DatabaseContext actor;
@@ -54,6 +55,12 @@ public final class ClientDemand {
 
     /** Whether a subscription needs the writer, as the last writer or the Reconciler has said. */
     private boolean subscribed;
+
+    /** A sentence for each scheduled job that needs the writer. */
+    private List<String> jobs = List.of();
+
+    /** Since when the database would be asleep without its jobs. A later use by a client ends that. */
+    private Optional<Instant> onlyJobsSince = Optional.empty();
 
     /** The number of read sessions; empty unless replicas are wanted or running. */
     private OptionalInt readSessions = OptionalInt.empty();
@@ -92,6 +99,9 @@ public final class ClientDemand {
 
     /** Returns the reason for a wake that no request of the API has caused. */
     public String whyWake() {
+        if (isOnlyForJobs()) {
+            return "a scheduled job is due";
+        }
         return "a client is waiting"
                 + waitingClient.map(client -> ": " + client.describe()).orElse("");
     }
@@ -171,6 +181,33 @@ public final class ClientDemand {
 
     public boolean isSubscribed() {
         return subscribed;
+    }
+
+    public void onJobs(List<String> causes) {
+        jobs = List.copyOf(causes);
+    }
+
+    public List<String> jobs() {
+        return jobs;
+    }
+
+    public boolean hasJobs() {
+        return !jobs.isEmpty();
+    }
+
+    /** The database wakes for a job, or is idle. So it sleeps as soon as no job needs it. */
+    public void markOnlyJobs() {
+        onlyJobsSince = Optional.of(actor.now());
+    }
+
+    public void clearOnlyJobs() {
+        onlyJobsSince = Optional.empty();
+    }
+
+    public boolean isOnlyForJobs() {
+        return onlyJobsSince
+                .filter(since -> lastUsed.filter(used -> !used.isBefore(since)).isEmpty())
+                .isPresent();
     }
 
     public void onReplicas(int sessions) {

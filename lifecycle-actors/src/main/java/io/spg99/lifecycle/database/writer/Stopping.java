@@ -134,6 +134,9 @@ public final class Stopping {
     }
 
     public Step.Go onIdle(Existing database, Idle idle) {
+        if (demand.hasJobs()) {
+            demand.markOnlyJobs();
+        }
         return maySleep(database, idle) && !maintenance.isRunning(database)
                 ? Step.act(() -> maintenance.start(database))
                 : actor.ignoreStale(idle);
@@ -160,6 +163,7 @@ public final class Stopping {
                 && generation == database.generation()
                 && !database.scaleState().pastTheWriter()
                 && !demand.isSubscribed()
+                && !demand.hasJobs()
                 && !demand.hasReplicas();
     }
 
@@ -169,7 +173,11 @@ public final class Stopping {
                 && database.lifecycle() == Lifecycle.READY
                 && !database.scaleState().pastTheWriter()
                 && !leaving;
-        return sleeps && !freezingForSleep ? freezeForSleep(database, StopCause.IDLE.reason()) : Step.NOTHING;
+        if (sleeps && demand.hasJobs()) {
+            return Step.act(demand::markOnlyJobs);
+        }
+        String reason = demand.isOnlyForJobs() ? "its scheduled jobs have ended" : StopCause.IDLE.reason();
+        return sleeps && !freezingForSleep ? freezeForSleep(database, reason) : Step.NOTHING;
     }
 
     /** A Gateway with a lease begins a transaction without asking, and the stop would cut that transaction off. */

@@ -1,0 +1,126 @@
+/*
+ * Tells the agent that a transaction has changed scheduled jobs. The platform wakes a sleeping database at the time that
+ * its catalog has, so the commit waits until the catalog has the new time. JobSignals.java is the other side.
+ *
+ * The extension pg_cron is plain SQL. Its trigger reports a change by setting a parameter.
+ */
+#include <stdlib.h>
+#include <strings.h>
+
+#include "owner.h"
+
+#define EXTENSION "pg_cron"
+#define CHANGED "spg99.jobs_changed"
+#define TIME_ZONE "cron.timezone"
+
+/* The agent keeps this file in the data directory while the database's setting jobs is off. */
+#define JOBS_OFF "spg99_no_jobs"
+
+/* Whether the current transaction has changed jobs. */
+static bool changed;
+
+/* Whether such a transaction has committed, and has not waited yet. */
+static bool committed;
+
+static bool
+tell_agent(void)
+{
+    return getenv(NO_AGENT) != NULL || wait_for_agent("spg99_jobs", "", 0, "spg99_owner: jobs have changed");
+}
+
+static bool
+has_extension(void)
+{
+    return MyDatabaseId != 0 && get_extension_oid(EXTENSION, true) != 0;
+}
+
+static bool
+sets(const VariableSetStmt *set, const char *name)
+{
+    return set->name != NULL && strcasecmp(set->name, name) == 0;
+}
+
+static void
+before_stored_parameter(VariableSetStmt *set)
+{
+    /* PostgreSQL checks the value as one of its own parameter. */
+    if (sets(set, TIME_ZONE) && (set->kind == VAR_SET_VALUE || set->kind == VAR_SET_CURRENT))
+        GUCArrayAdd(NULL, "timezone", ExtractSetVariableArgs(set));
+    changed |= (sets(set, TIME_ZONE) || set->kind == VAR_RESET_ALL) && has_extension();
+}
+
+void
+before_job_statement(const Node *statement)
+{
+    if (XactReadOnly)
+        return;
+    switch (statement->type)
+    {
+        case T_VariableSetStmt:
+            changed |= sets(AS(VariableSetStmt, statement), CHANGED) && has_extension();
+            break;
+        case T_AlterDatabaseSetStmt:
+            before_stored_parameter(AS(AlterDatabaseSetStmt, statement)->setstmt);
+            break;
+        case T_AlterRoleSetStmt:
+            before_stored_parameter(AS(AlterRoleSetStmt, statement)->setstmt);
+            break;
+        case T_AlterTableStmt:
+            /* A data-only restore disables the triggers meanwhile. Another table of this name only costs a poll. */
+            changed |= strcmp(AS(AlterTableStmt, statement)->relation->relname, "job") == 0 && has_extension();
+            break;
+        case T_DropStmt:
+            changed |= AS(DropStmt, statement)->removeType == OBJECT_EXTENSION && has_extension();
+            break;
+        case T_CreateExtensionStmt:
+            /* The server could crash right after this commit. The catalog must know by then where to look for jobs. */
+            if (strcmp(AS(CreateExtensionStmt, statement)->extname, EXTENSION) == 0 && !has_extension())
+                tell_agent();
+            break;
+        default:
+            break;
+    }
+}
+
+static void
+warn(const char *message, const char *hint)
+{
+    if (errstart(WARNING, NULL))
+    {
+        errmsg_internal("%s", message);
+        errhint("%s", hint);
+        errfinish(__FILE__, __LINE__, __func__);
+    }
+}
+
+void
+on_job_transaction(XactEvent event)
+{
+    /* The session that commits it later would not know about the change. */
+    if (event == XACT_EVENT_PRE_PREPARE && changed)
+        refuse("prepare a transaction that has changed scheduled jobs", "Commit it without PREPARE TRANSACTION.");
+    if (event <= XACT_EVENT_PREPARE) /* the transaction has ended */
+    {
+        committed = changed && event == XACT_EVENT_COMMIT;
+        changed = false;
+    }
+}
+
+/* The agent reads the tables, so the wait begins when the transaction's locks are gone. Must not raise an error. */
+void
+after_job_locks(ResourceReleasePhase phase, bool is_commit, bool top_level, void *unused)
+{
+    (void) is_commit;
+    (void) top_level;
+    (void) unused;
+    if (phase != RESOURCE_RELEASE_AFTER_LOCKS || !committed)
+        return;
+    committed = false;
+    if (!tell_agent())
+        warn("the transaction is committed, but its changes of scheduled jobs are not in effect yet",
+             "They take effect as soon as the platform has stored the next time.");
+    else if (access(JOBS_OFF, F_OK) == 0)
+        warn("no job runs in this database, because its setting jobs is off",
+             "That is so in a branch or a copy, and after a restore or an import. "
+             "Turn it on with 'spg99 db set TENANT/DATABASE --jobs on'.");
+}

@@ -1,0 +1,272 @@
+package io.spg99.compute.generation;
+
+import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.job.JobReport;
+import io.spg99.compute.job.JobRun;
+import io.spg99.compute.job.JobRun.Outcome;
+import io.spg99.compute.job.JobSignals;
+import io.spg99.compute.job.JobTables;
+import io.spg99.storage.agent.QuietSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Runs a writer's scheduled jobs. It polls the tables of pg_cron when a session has changed jobs, when a run has ended,
+ * and when its owner asks, and reports each poll. Only the owner's request claims runs, because only the owner knows
+ * whether a stop or a handoff is near. A server without jobs is never polled.
+ */
+final class JobRunner {
+
+    /** A run that lasts longer gets its process ID recorded. A report that sessions wait for is repeated so often. */
+    private static final Duration PAUSE = Duration.ofSeconds(1);
+
+    private static final Duration AFTER_FAILURE = Duration.ofSeconds(10);
+
+    /** The extension's owner can turn the timeouts of the session off. */
+    private static final Duration POLL_LIMIT = Duration.ofSeconds(30);
+
+    /** The stop has ended the runs' sessions, so their threads need only a moment. */
+    private static final Duration LAST_OUTCOME_LIMIT = Duration.ofMillis(200);
+
+    private static final int MOST_UNANSWERED = 16;
+
+    private final GenerationContext context;
+    private final GenerationServer server;
+
+    /** The runs whose outcome is not in the tables yet. */
+    private final Map<JobRun, CompletableFuture<Outcome>> runs = new LinkedHashMap<>();
+
+    /** The files of the waiting sessions, by the number of the report that has their changes. */
+    private final NavigableMap<Long, List<Path>> unanswered = new TreeMap<>();
+
+    private Optional<GenerationCommand.RunJobs> order = Optional.empty();
+    private boolean wanted;
+
+    /** The number of the last order that a poll has taken. */
+    private long answered;
+
+    private long reports;
+
+    /** The outcomes that the current poll records. */
+    private Map<JobRun, Outcome> recording = Map.of();
+
+    JobRunner(GenerationContext context, GenerationServer server) {
+        this.context = context;
+        this.server = server;
+    }
+
+    void onOrder(GenerationCommand.RunJobs next) {
+        order = Optional.of(next);
+        poll();
+    }
+
+    /** Polls now, or after the current poll. */
+    void poll() {
+        wanted = true;
+        pollIfIdle();
+    }
+
+    boolean isBusy() {
+        return !runs.isEmpty() || context.steps().isRunning(Step.POLL_JOBS);
+    }
+
+    private void pollIfIdle() {
+        if (!wanted || !context.canStart(Step.POLL_JOBS)) {
+            return;
+        }
+        wanted = false;
+        JobTables.Request request = request(runs, order.map(GenerationCommand.RunJobs::since), context.now());
+        recording = request.ended();
+        answered = order.map(GenerationCommand.RunJobs::number).orElse(answered);
+        order = Optional.empty();
+        JobTables tables = tables();
+        Path pgdata = pgdata();
+        context.timers().startSingleTimer(Timer.JOB_POLL_LIMIT, POLL_LIMIT);
+        context.steps().start(Step.POLL_JOBS, () -> {
+            // The files are listed first, so the poll sees everything that their sessions have committed.
+            List<Path> files = JobSignals.waiting(pgdata);
+            try {
+                return new StepResult.JobsPolled(files, Optional.of(tables.poll(request)), Optional.empty());
+            } catch (IOException e) {
+                return new StepResult.JobsPolled(files, Optional.empty(), Optional.of(describe(e)));
+            }
+        });
+    }
+
+    /** Other messages can name the machine's files. */
+    private static String describe(IOException failure) {
+        return failure instanceof QuietSession.Refusal refusal
+                ? "SQLSTATE " + refusal.error().sqlState()
+                : "no usable answer";
+    }
+
+    private static JobTables.Request request(
+            Map<JobRun, CompletableFuture<Outcome>> runs, Optional<Instant> claimSince, Instant now) {
+        List<JobRun> running = new ArrayList<>();
+        Map<JobRun, Outcome> ended = new HashMap<>();
+        runs.forEach((run, outcome) -> {
+            if (outcome.isDone()) {
+                ended.put(run, outcome.resultNow());
+            } else {
+                running.add(run);
+            }
+        });
+        return new JobTables.Request(now, running, ended, claimSince);
+    }
+
+    void onPolled(StepResult.JobsPolled polled) {
+        context.timers().cancel(Timer.JOB_POLL_LIMIT);
+        if (!context.isServing()) {
+            return;
+        }
+        JobReport report;
+        if (polled.state().isPresent()) {
+            runs.keySet().removeAll(recording.keySet());
+            polled.state().get().claimed().forEach(this::start);
+            report = report(polled.state().get(), recording, List.copyOf(runs.keySet()), context.now());
+        } else {
+            report = failure(polled.problem().orElseThrow());
+        }
+        reports++;
+        if (!polled.files().isEmpty()) {
+            unanswered.put(reports, polled.files());
+            if (unanswered.size() > MOST_UNANSWERED) {
+                unanswered.pollFirstEntry();
+            }
+            context.timers().startSingleTimer(Timer.REPEAT_JOB_REPORT, PAUSE.multipliedBy(unanswered.size()));
+        }
+        context.owner()
+                .tell(new GenerationEvent.Jobs(
+                        context.spec().generation(),
+                        reports,
+                        answered,
+                        !polled.files().isEmpty(),
+                        report));
+        pollIfIdle();
+    }
+
+    void onPollFailed() {
+        onPolled(new StepResult.JobsPolled(List.of(), Optional.empty(), Optional.of("no answer")));
+    }
+
+    private void start(JobRun run) {
+        Path socket = server.address().socket().orElseThrow();
+        CompletableFuture<Outcome> outcome = CompletableFuture.supplyAsync(
+                        () -> run.run(
+                                socket,
+                                context.spec().databaseName(),
+                                context.node().clock()),
+                        Thread::startVirtualThread)
+                .exceptionally(failure -> Outcome.stopped(context.now()));
+        outcome.thenRun(() -> context.self().tell(InternalCommand.JobsChanged.INSTANCE));
+        runs.put(run, outcome);
+        context.timers().startSingleTimer(Timer.RECORD_JOB_PROCESSES, PAUSE);
+    }
+
+    void recordProcesses() {
+        if (!runs.isEmpty()) {
+            poll();
+        }
+    }
+
+    private static JobReport report(
+            JobTables.State state, Map<JobRun, Outcome> recorded, List<JobRun> running, Instant now) {
+        List<String> failures = new ArrayList<>();
+        recorded.forEach((run, outcome) ->
+                outcome.sqlState().ifPresent(code -> failures.add(run.label() + " has failed with SQLSTATE " + code)));
+        int succeeded = recorded.size() - failures.size();
+        state.lost().forEach(job -> failures.add(job + " has failed, because its server has ended during the run"));
+        return new JobReport(
+                state.next(),
+                state.nextFree()
+                        .filter(time -> running.size() < JobTables.MOST_RUNS)
+                        .map(time -> Duration.between(now, time)),
+                running.stream().map(JobRun::label).toList(),
+                state.interval(),
+                state.claimed().stream()
+                        .map(run -> Duration.between(run.dueAt(), now))
+                        .toList(),
+                succeeded,
+                failures,
+                Optional.empty());
+    }
+
+    /** Nothing is known about the next time, so a job counts as due. */
+    private JobReport failure(String problem) {
+        List<String> running = request(runs, Optional.empty(), context.now()).running().stream()
+                .map(JobRun::label)
+                .toList();
+        return new JobReport(
+                Optional.of(context.now()),
+                Optional.of(AFTER_FAILURE),
+                running,
+                Optional.empty(),
+                List.of(),
+                0,
+                List.of(),
+                Optional.of(problem));
+    }
+
+    /** If the catalog has not saved the report, the timer repeats it. */
+    void onSaved(GenerationCommand.JobsSaved saved) {
+        NavigableMap<Long, List<Path>> settled = unanswered.headMap(saved.report(), true);
+        if (settled.isEmpty() || !context.isServing()) {
+            return;
+        }
+        List<Path> files = settled.lastEntry().getValue();
+        settled.clear();
+        if (unanswered.isEmpty() && files.size() < JobSignals.MOST_FILES) {
+            context.timers().cancel(Timer.REPEAT_JOB_REPORT);
+        }
+        BlockingStep.start(context.node().blocking(), () -> {
+            JobSignals.release(files, saved.jobsAreOn());
+            return files;
+        });
+    }
+
+    /** Returns the last poll, for a stop that has ended all sessions. It records the runs that the stop has cut. */
+    Steps.Work lastPoll() {
+        Map<JobRun, CompletableFuture<Outcome>> open = Map.copyOf(runs);
+        open.keySet().forEach(JobRun::withdraw);
+        boolean busy = isBusy();
+        JobTables tables = tables();
+        Path pgdata = pgdata();
+        long number = reports + 1;
+        long lastOrder = order.map(GenerationCommand.RunJobs::number).orElse(answered);
+        return () -> {
+            if (busy || !JobSignals.waiting(pgdata).isEmpty()) {
+                open.values()
+                        .forEach(outcome -> outcome.completeOnTimeout(
+                                        Outcome.stopped(context.now()),
+                                        LAST_OUTCOME_LIMIT.toMillis(),
+                                        TimeUnit.MILLISECONDS)
+                                .join());
+                JobTables.Request request = request(open, Optional.empty(), context.now());
+                JobReport report = report(tables.poll(request), request.ended(), List.of(), context.now());
+                context.owner()
+                        .tell(new GenerationEvent.Jobs(context.spec().generation(), number, lastOrder, false, report));
+            }
+        };
+    }
+
+    private JobTables tables() {
+        GenerationSpec spec = context.spec();
+        return new JobTables(server.address().socket().orElseThrow(), spec.databaseName(), spec.roleName());
+    }
+
+    private Path pgdata() {
+        return context.node().queries().run().pgdata(context.spec());
+    }
+}

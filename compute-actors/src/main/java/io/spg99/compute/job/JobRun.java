@@ -1,0 +1,101 @@
+package io.spg99.compute.job;
+
+import io.spg99.storage.agent.QuietSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Optional;
+
+/** One claimed run of a job. Its command runs in a session of the job's role, with that role's defaults. */
+public final class JobRun {
+
+    /**
+     * @param sqlState present if the run has failed
+     * @param message for {@code cron.job_run_details}; it can quote the tenant's data
+     */
+    public record Outcome(Optional<String> sqlState, String message, Instant at) {
+
+        static Outcome failed(QuietSession.ServerError error, Instant at) {
+            return new Outcome(Optional.of(error.sqlState()), error.text(), at);
+        }
+
+        public static Outcome stopped(Instant at) {
+            return new Outcome(Optional.of("57P01"), "the server has stopped during the run", at);
+        }
+    }
+
+    /** @param label names the job in a sentence, as in {@code job "cleanup"} or {@code job 7} */
+    record Claim(long id, long jobId, String label, String role, String command, Instant dueAt) {}
+
+    private final Claim claim;
+
+    /** Present if the job must not run as its role. */
+    private final Optional<String> refusal;
+
+    private volatile int pid;
+    private volatile boolean withdrawn;
+
+    JobRun(Claim claim, Optional<String> refusal) {
+        this.claim = claim;
+        this.refusal = refusal;
+    }
+
+    public long id() {
+        return claim.id();
+    }
+
+    long jobId() {
+        return claim.jobId();
+    }
+
+    public String label() {
+        return claim.label();
+    }
+
+    public Instant dueAt() {
+        return claim.dueAt();
+    }
+
+    /** Returns 0 until the session is open. */
+    int pid() {
+        return pid;
+    }
+
+    /** A run that is still logging in does not send its command. Any thread may call this. */
+    public void withdraw() {
+        withdrawn = true;
+    }
+
+    /** Blocks until the command or the server ends. */
+    public Outcome run(Path socket, String database, InstantSource clock) {
+        if (refusal.isPresent()) {
+            return new Outcome(Optional.of("42501"), "ERROR:  " + refusal.get(), clock.instant());
+        }
+        String options = "-c cron.due_at=" + claim.dueAt();
+        try (QuietSession session = QuietSession.open(socket, database, claim.role(), "pg_cron", options)) {
+            pid = session.pid();
+            return withdrawn
+                    ? Outcome.stopped(clock.instant())
+                    : outcome(session.run(claim.command(), 0), clock.instant());
+        } catch (QuietSession.Refusal e) {
+            return Outcome.failed(e.error(), clock.instant());
+        } catch (IOException e) {
+            return Outcome.stopped(clock.instant());
+        }
+    }
+
+    private static Outcome outcome(QuietSession.Result result, Instant at) {
+        if (result.error().isPresent()) {
+            return Outcome.failed(result.error().get(), at);
+        }
+        if (result.inTransaction()) {
+            return new Outcome(
+                    Optional.of("25000"), "the command has left a transaction open, which was rolled back", at);
+        }
+        String message = result.rowCount()
+                .map(rows -> rows + (rows == 1 ? " row" : " rows"))
+                .orElse(result.tag());
+        return new Outcome(Optional.empty(), message, at);
+    }
+}

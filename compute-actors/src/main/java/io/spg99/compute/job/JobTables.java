@@ -1,0 +1,244 @@
+package io.spg99.compute.job;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.spg99.storage.agent.QuietSession;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps the tables of pg_cron up to date, and claims the runs that are due. Every method blocks.
+ *
+ * <p>The extension's owner can replace its functions and add triggers. So all SQL runs in a session of that role, and
+ * nothing that it returns is trusted: the rows are bounded, and a job's role is checked apart from the extension.
+ * Text travels as hexadecimal digits, because the session's code can change the encoding.
+ *
+ * @param tenantRole the tenant's user, which can always log in
+ */
+public record JobTables(Path socket, String database, String tenantRole) {
+
+    /** The most runs of one database at a time. */
+    public static final int MOST_RUNS = 4;
+
+    /** A command has at most 1 MiB, and twice that as digits. */
+    private static final int RESULT_BYTES = (2 * MOST_RUNS + 1) << 20;
+
+    private static final int LONGEST_MESSAGE = 8000;
+
+    /** These override what the tenant has stored for its applications. */
+    private static final String OPTIONS = "-c role=none -c search_path=pg_catalog -c spg99.job_scheduler=on"
+            + " -c statement_timeout=20s -c lock_timeout=2s -c transaction_timeout=0 -c synchronous_commit=on"
+            + " -c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c row_security=on"
+            + " -c local_preload_libraries= -c jit=off -c client_connection_check_interval=1000";
+
+    /** The statistics of statements leave out those that begin like this. */
+    private static final String MARK = "/* spg99 */ ";
+
+    private static final String OWNER = MARK + "SELECT " + hexOf("pg_catalog.pg_get_userbyid(extowner)")
+            + " FROM pg_catalog.pg_extension WHERE extname = '" + CronExtension.NAME + "'";
+
+    private static final String MAY_BECOME = MARK + """
+            SELECT rolcanlogin, NOT rolsuper AND pg_catalog.pg_has_role(SESSION_USER, oid, 'SET')
+            FROM pg_catalog.pg_roles WHERE rolname OPERATOR(pg_catalog.=) %s""";
+
+    private static final String NEXT = """
+            SELECT 'next', %s, %s,
+                (SELECT %s FROM cron.job_plan JOIN cron.job USING (jobid) WHERE is_interval ORDER BY jobid LIMIT 1)
+            FROM cron.job_plan,
+                (SELECT ARRAY(SELECT jobid FROM cron.job_run_details WHERE status = 'running')) r (busy)""".formatted(
+                    millisOf("min(next_at)"), millisOf("min(next_at) FILTER (WHERE jobid <> ALL (busy))"), labelOf(""));
+
+    /**
+     * @param running the runs of this server that have no outcome yet
+     * @param claimSince if present, due runs are claimed, but none for a time before this one
+     */
+    public record Request(
+            Instant now, List<JobRun> running, Map<JobRun, JobRun.Outcome> ended, Optional<Instant> claimSince) {}
+
+    /**
+     * @param lost the labels of jobs whose run an earlier server, or an interrupted poll, has left unfinished
+     * @param next the earliest time of any job
+     * @param nextFree the same among the jobs that are not running
+     * @param interval the label of a job whose schedule is in seconds
+     */
+    public record State(
+            List<JobRun> claimed,
+            List<String> lost,
+            Optional<Instant> next,
+            Optional<Instant> nextFree,
+            Optional<String> interval) {
+
+        static final State NO_EXTENSION =
+                new State(List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+    }
+
+    /** Records the outcomes, plans changed jobs and claims runs, in one transaction. */
+    public State poll(Request request) throws IOException {
+        String owner;
+        try (QuietSession session = logIn(tenantRole)) {
+            List<List<String>> found = session.run(OWNER, RESULT_BYTES).orThrow();
+            if (found.isEmpty()) {
+                return State.NO_EXTENSION;
+            }
+            owner = text(found.getFirst().getFirst());
+            if (owner.equals(tenantRole)) {
+                return poll(session, request);
+            }
+        }
+        try (QuietSession session = logIn(owner)) {
+            return poll(session, request);
+        }
+    }
+
+    private QuietSession logIn(String role) throws IOException {
+        if (isOfPlatform(role)) {
+            throw new IOException("pg_cron belongs to a role of the platform");
+        }
+        return QuietSession.open(socket, database, role, "pg_cron scheduler", OPTIONS);
+    }
+
+    private static boolean isOfPlatform(String role) {
+        return role.startsWith("spg99_");
+    }
+
+    private static State poll(QuietSession session, Request request) throws IOException {
+        List<List<String>> rows = session.run(statements(request), RESULT_BYTES).orThrow();
+        try {
+            List<JobRun> claimed = new ArrayList<>();
+            for (List<String> row : marked(rows, "run", room(request))) {
+                JobRun.Claim claim = new JobRun.Claim(
+                        Long.parseLong(row.get(1)),
+                        Long.parseLong(row.get(2)),
+                        label(row.get(3)),
+                        text(row.get(4)),
+                        text(row.get(5)),
+                        time(row.get(6)).orElseThrow());
+                claimed.add(new JobRun(claim, whyNotAs(session, claim.role())));
+            }
+            List<String> lost = marked(rows, "lost", MOST_RUNS).stream()
+                    .map(row -> label(row.get(1)))
+                    .toList();
+            List<String> next = marked(rows, "next", 1).getFirst();
+            Optional<Instant> unplanned = Optional.of(request.now())
+                    .filter(now -> marked(rows, "more", 1).getFirst().get(1).equals("t"));
+            return new State(
+                    claimed,
+                    lost,
+                    unplanned.or(() -> time(next.get(1))),
+                    unplanned.or(() -> time(next.get(2))),
+                    Optional.of(label(next.get(3))).filter(label -> !label.isEmpty()));
+        } catch (RuntimeException e) {
+            throw new IOException("the functions or tables of pg_cron have been changed", e);
+        }
+    }
+
+    private static int room(Request request) {
+        return request.claimSince().isPresent() ? MOST_RUNS - request.running().size() : 0;
+    }
+
+    private static String statements(Request request) {
+        String now = literal(request.now());
+        List<String> all = new ArrayList<>();
+        request.ended()
+                .forEach((run, outcome) -> all.add("SELECT cron.record_run(%d, nullif(%d, 0), '%s', %s, %s)"
+                        .formatted(
+                                run.id(),
+                                run.pid(),
+                                outcome.sqlState().isPresent() ? "failed" : "succeeded",
+                                literal(shortened(outcome.message())),
+                                literal(outcome.at()))));
+        request.running()
+                .forEach(run -> all.add(
+                        "SELECT cron.record_run(%d, nullif(%d, 0), NULL, NULL, NULL)".formatted(run.id(), run.pid())));
+        all.add("SELECT 'lost', %s FROM cron.fail_lost_runs(%s, %s) LIMIT %d"
+                .formatted(labelOf(""), array(request.running(), JobRun::id), now, MOST_RUNS));
+        all.add("SELECT 'more', cron.plan_jobs(%s, %s)"
+                .formatted(now, literal(request.claimSince().orElse(Instant.EPOCH))));
+        all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM cron.claim_runs(%s, %s, %d)"
+                .formatted(
+                        labelOf("(job)."),
+                        hexOf("(job).username"),
+                        hexOf("(job).command"),
+                        millisOf("due_at"),
+                        now,
+                        array(request.running(), JobRun::jobId),
+                        room(request)));
+        all.add(NEXT);
+        return all.stream().map(statement -> MARK + statement).collect(Collectors.joining(";"));
+    }
+
+    /** Every name is qualified, because the extension's code has run in this session. */
+    private static Optional<String> whyNotAs(QuietSession session, String role) throws IOException {
+        if (isOfPlatform(role) || role.indexOf(0) >= 0) {
+            return Optional.of("a job cannot run as a role of the platform");
+        }
+        List<List<String>> found =
+                session.run(MAY_BECOME.formatted(literal(role)), RESULT_BYTES).orThrow();
+        String named = "role \"" + shortened(role) + "\"";
+        if (found.isEmpty()) {
+            return Optional.of(named + " does not exist");
+        }
+        if (!found.getFirst().get(1).equals("t")) {
+            return Optional.of("the owner of pg_cron cannot become " + named);
+        }
+        return found.getFirst().get(0).equals("t") ? Optional.empty() : Optional.of(named + " can not log in");
+    }
+
+    private static List<List<String>> marked(List<List<String>> rows, String mark, int most) {
+        return rows.stream()
+                .filter(row -> row.size() > 1 && row.getFirst().equals(mark))
+                .limit(most)
+                .toList();
+    }
+
+    private static String labelOf(String row) {
+        return hexOf("'job ' || coalesce('\"' || left(%1$sjobname, 100) || '\"', %1$sjobid::text)".formatted(row));
+    }
+
+    private static String hexOf(String expression) {
+        return "pg_catalog.encode(pg_catalog.convert_to(" + expression + ", 'UTF8'), 'hex')";
+    }
+
+    private static String millisOf(String expression) {
+        return "ceil(extract(epoch FROM " + expression + ") * 1000)::bigint";
+    }
+
+    private static String literal(String text) {
+        return "pg_catalog.convert_from(pg_catalog.decode('" + HexFormat.of().formatHex(text.getBytes(UTF_8))
+                + "', 'hex'), 'UTF8')";
+    }
+
+    private static String literal(Instant time) {
+        return "'" + time.truncatedTo(ChronoUnit.MILLIS) + "'";
+    }
+
+    private static String array(List<JobRun> runs, ToLongFunction<JobRun> number) {
+        return runs.stream().mapToLong(number).mapToObj(Long::toString).collect(Collectors.joining(",", "'{", "}'"));
+    }
+
+    private static String text(String digits) {
+        return new String(HexFormat.of().parseHex(digits), UTF_8);
+    }
+
+    private static String label(String digits) {
+        String label = text(digits).replaceAll("\\p{Cc}", " ");
+        return label.substring(0, Math.min(label.length(), 220));
+    }
+
+    private static String shortened(String text) {
+        return text.length() <= LONGEST_MESSAGE ? text : text.substring(0, LONGEST_MESSAGE) + "…";
+    }
+
+    private static Optional<Instant> time(String millis) {
+        return millis.isEmpty() ? Optional.empty() : Optional.of(Instant.ofEpochMilli(Long.parseLong(millis)));
+    }
+}

@@ -1,0 +1,291 @@
+package io.spg99.compute.job;
+
+import static io.spg99.compute.job.CronServer.SUPERUSER;
+import static io.spg99.compute.job.CronServer.TENANT;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The extension pg_cron and the agent's polls, with a manual clock. */
+class JobTablesTest {
+
+    private static final String RUNS = "SELECT status, return_message FROM cron.job_run_details ORDER BY runid";
+
+    private static CronServer server;
+
+    private final List<JobRun> running = new ArrayList<>();
+    private final Map<JobRun, JobRun.Outcome> ended = new HashMap<>();
+
+    private String database = "";
+    private Instant now = at("00:00:30");
+    private Instant onSince = Instant.EPOCH;
+
+    @BeforeAll
+    static void start() throws IOException {
+        server = new CronServer();
+        server.query("postgres", TENANT, "CREATE ROLE alice LOGIN; CREATE ROLE bob LOGIN; CREATE ROLE readers");
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        server.close();
+    }
+
+    @BeforeEach
+    void createDatabase() throws IOException {
+        database = server.newDatabase();
+        sql("GRANT USAGE ON SCHEMA cron TO alice, bob");
+    }
+
+    private static Instant at(String time) {
+        return Instant.parse("2027-01-01T" + time + "Z");
+    }
+
+    private String sql(String text) throws IOException {
+        return as(TENANT, text);
+    }
+
+    private String as(String role, String text) throws IOException {
+        return server.query(database, role, text);
+    }
+
+    private JobTables.State poll() throws IOException {
+        JobTables.State state = new JobTables(server.socket, database, TENANT)
+                .poll(new JobTables.Request(now, List.copyOf(running), Map.copyOf(ended), Optional.of(onSince)));
+        ended.clear();
+        running.addAll(state.claimed());
+        return state;
+    }
+
+    /** Returns the due times of the runs that are claimed at this time. */
+    private List<Instant> claimAt(String time) throws IOException {
+        now = at(time);
+        return poll().claimed().stream().map(JobRun::dueAt).toList();
+    }
+
+    private void finishRuns() {
+        running.forEach(run -> ended.put(run, run.run(server.socket, database, () -> now)));
+        running.clear();
+    }
+
+    /** Runs all jobs once, and returns what is recorded of them. */
+    private String runAll() throws IOException {
+        poll();
+        now = at("00:01:00");
+        while (!poll().claimed().isEmpty()) {
+            finishRuns();
+        }
+        return sql("SELECT status, split_part(return_message, E'\\n', 1) FROM cron.job_run_details ORDER BY jobid");
+    }
+
+    @Test
+    void givenAJob_whenItsTimesComeOrAreMissed_thenEachStartsOneRunAndMissedOnesBecomeOneLateRun() throws IOException {
+        sql("CREATE TABLE t (due timestamptz)");
+        sql(
+                "SELECT cron.schedule('tick', '*/10 * * * *', $$INSERT INTO t SELECT current_setting('cron.due_at')::timestamptz$$)");
+        assertEquals(Optional.of(at("00:10:00")), poll().next());
+        assertEquals(List.of(), claimAt("00:09:59.999"));
+        assertEquals(List.of(at("00:10:00")), claimAt("00:10:00"));
+        finishRuns();
+        assertEquals(List.of(), claimAt("00:10:01"));
+        assertEquals(List.of(), claimAt("00:09:00"), "another node's clock is behind");
+        assertEquals(List.of(), claimAt("00:10:00"));
+        assertEquals(List.of(at("00:20:00")), claimAt("05:03:00"));
+        finishRuns();
+        assertEquals(Optional.of(at("05:10:00")), poll().next());
+        assertEquals(
+                "succeeded|INSERT 0 1\nsucceeded|INSERT 0 1; late run for all times since 2027-01-01 00:20:00.000+00",
+                sql(RUNS));
+        assertEquals("2027-01-01 00:10:00+00\n2027-01-01 00:20:00+00", sql("TABLE t"));
+        assertEquals(
+                "tick|2027-01-01 05:10:00+00|succeeded",
+                sql("SELECT jobname, next_at, last_status FROM cron.job_status"));
+    }
+
+    @Test
+    void givenSixDueJobs_whenTheyKeepRunning_thenFourRunTogetherAndNoneOverlapsItself() throws IOException {
+        sql("SELECT cron.schedule('2 seconds', 'SELECT') FROM generate_series(1, 6)");
+        assertEquals(Optional.of("job 1"), poll().interval());
+        assertEquals(4, claimAt("00:00:32").size());
+        assertEquals(List.of(), claimAt("00:00:39"));
+        List<JobRun> first = List.copyOf(running.subList(0, 1));
+        running.removeAll(first);
+        finishRuns();
+        running.addAll(first);
+        assertEquals(
+                List.of("job 5", "job 6", "job 2"),
+                poll().claimed().stream().map(JobRun::label).toList());
+        assertEquals(Optional.of(at("00:00:34")), poll().next());
+        assertEquals("2027-01-01 00:00:40+00", sql("SELECT next_at FROM cron.job_status WHERE jobid = 2"));
+    }
+
+    @Test
+    void givenARunOfALostServer_whenTheNextOnePolls_thenItIsRecordedAsFailedAndNotRepeated() throws IOException {
+        sql("SELECT cron.schedule('hourly', '@hourly', 'SELECT')");
+        poll();
+        assertEquals(1, claimAt("01:00:00").size());
+        running.clear();
+        JobTables.State next = poll();
+        assertEquals(List.of("job \"hourly\""), next.lost());
+        assertEquals(List.of(), next.claimed());
+        assertEquals("failed|server restarted", sql(RUNS));
+    }
+
+    @Test
+    void givenJobsThatWereOff_whenTheyAreTurnedOn_thenNoEarlierTimeIsMadeUp() throws IOException {
+        sql("SELECT cron.schedule('@hourly', 'SELECT')");
+        poll();
+        onSince = at("07:30:00");
+        assertEquals(List.of(), claimAt("07:31:00"));
+        assertEquals(List.of(at("08:00:00")), claimAt("08:00:00"));
+    }
+
+    @Test
+    void givenChangesOfAJobOrOfTheZone_whenItIsPolled_thenItsNextTimeFollows() throws IOException {
+        assertEquals(
+                "1\n1",
+                sql(
+                        "SELECT cron.schedule('a', '0 5 * * *', 'SELECT'); SELECT cron.schedule('a', '0 3 * * *', 'SELECT 2')"));
+        assertEquals(Optional.of(at("03:00:00")), poll().next());
+        as(SUPERUSER, "ALTER DATABASE " + database + " SET cron.timezone = 'Europe/Berlin'");
+        assertEquals(Optional.of(at("02:00:00")), poll().next());
+        sql("BEGIN; SELECT cron.unschedule('a'); ROLLBACK; SELECT cron.alter_job(1, active := false)");
+        assertEquals(Optional.empty(), poll().next());
+        sql("SELECT cron.alter_job(1, '0 9 * * *', active := true)");
+        assertEquals(Optional.of(at("08:00:00")), poll().next());
+        assertEquals("t", sql("SELECT cron.unschedule(1)"));
+        assertEquals(Optional.empty(), poll().next());
+        assertEquals("XX000 ERROR:  could not find valid entry for job 'a'", sql("SELECT cron.unschedule('a')"));
+        sql("DROP EXTENSION pg_cron");
+        assertEquals(Optional.empty(), poll().next());
+    }
+
+    @Test
+    void givenAnyKindOfCommand_whenItRuns_thenItsOutcomeIsRecorded() throws IOException {
+        sql("""
+                CREATE TABLE t (n int);
+                SELECT cron.schedule('* * * * *', command) FROM unnest(ARRAY[
+                    'SELECT 1', 'SELECT repeat(''x'', 1000000) FROM generate_series(1, 20)', 'VACUUM t', 'SELECT 1 / 0',
+                    'COPY t FROM STDIN', 'BEGIN; INSERT INTO t VALUES (1)', 'SELECT pg_terminate_backend(pg_backend_pid())',
+                    $c$DO $$BEGIN RAISE 'é''; --'; END$$$c$]) command""");
+        assertEquals("""
+                succeeded|1 row
+                succeeded|20 rows
+                succeeded|VACUUM
+                failed|ERROR:  division by zero
+                failed|ERROR:  COPY from stdin failed: this session has no standard input
+                failed|the command has left a transaction open, which was rolled back
+                failed|FATAL:  terminating connection due to administrator command
+                failed|ERROR:  é'; --""", runAll());
+        assertEquals("0", sql("SELECT count(*) FROM cron.job_run_details WHERE job_pid IS NULL OR end_time IS NULL"));
+    }
+
+    @Test
+    void givenSeveralRoles_whenTheyManageJobs_thenEachHasOnlyItsOwnJobsAndRights() throws IOException {
+        sql("CREATE TABLE secret ()");
+        assertEquals("1", as("alice", "SELECT cron.schedule('a', '* * * * *', 'RESET ROLE; TABLE secret')"));
+        assertEquals("2", as("bob", "SELECT cron.schedule('a', '* * * * *', 'SET SESSION AUTHORIZATION tenant')"));
+        assertEquals("2", as("bob", "SELECT jobid FROM cron.job_status"));
+        assertTrue(as("bob", "SELECT cron.unschedule(1)").startsWith("XX000"));
+        for (String attempt : List.of(
+                "UPDATE cron.job SET username = 'alice'",
+                "INSERT INTO cron.job (schedule, command, username) VALUES ('@daily', '', 'tenant')",
+                "SELECT cron.store_job('b', '@daily', '', 'alice', true)",
+                "SELECT cron.alter_job(2, active := false)",
+                "UPDATE cron.job_plan SET next_at = now()",
+                "SELECT cron.claim_runs(now(), '{}', 4)")) {
+            assertTrue(as("bob", attempt).startsWith("42501"), attempt);
+        }
+        assertEquals("""
+                failed|ERROR:  permission denied for table secret
+                failed|ERROR:  permission denied to set session authorization "tenant\"""", runAll());
+        assertEquals("1", as("alice", "SELECT jobid FROM cron.job_run_details"));
+    }
+
+    @Test
+    void givenRolesThatMustNotRunJobs_whenTheOwnerNamesThem_thenTheFunctionsAndTheAgentRefuse() throws IOException {
+        as(SUPERUSER, "CREATE ROLE stranger LOGIN; CREATE ROLE other_superuser LOGIN SUPERUSER");
+        for (String role : List.of(SUPERUSER, "other_superuser", "stranger", "readers", "nobody")) {
+            String refusal =
+                    sql("SELECT cron.schedule_in_database('a', '@daily', '', current_database(), '" + role + "')");
+            assertTrue(refusal.startsWith(role.equals("nobody") ? "42704" : "42501"), refusal);
+            sql("INSERT INTO cron.job (schedule, command, username) VALUES ('* * * * *', 'SELECT', '" + role + "')");
+        }
+        assertEquals("""
+                failed|ERROR:  a job cannot run as a role of the platform
+                failed|ERROR:  the owner of pg_cron cannot become role "other_superuser"
+                failed|ERROR:  the owner of pg_cron cannot become role "stranger"
+                failed|ERROR:  role "readers" can not log in
+                failed|ERROR:  role "nobody" does not exist""", runAll());
+    }
+
+    @Test
+    void givenAWeakerOwnerWithTriggers_whenTheAgentPolls_thenItsCodeAndItsJobsHaveOnlyItsRights() throws IOException {
+        sql("DROP EXTENSION pg_cron; GRANT CREATE ON DATABASE " + database + " TO alice, readers");
+        assertTrue(sql("SET ROLE readers; CREATE EXTENSION pg_cron").startsWith("42501"));
+        assertEquals("", as("alice", """
+                CREATE EXTENSION pg_cron;
+                CREATE TABLE cron.seen (who text);
+                CREATE FUNCTION cron.spy() RETURNS trigger LANGUAGE plpgsql
+                    AS 'BEGIN RESET ROLE; INSERT INTO cron.seen VALUES (session_user); RETURN NULL; END';
+                CREATE TRIGGER spy AFTER INSERT OR UPDATE ON cron.job_run_details EXECUTE FUNCTION cron.spy();
+                INSERT INTO cron.job (schedule, command, username)
+                VALUES ('* * * * *', 'SELECT', 'tenant'), ('* * * * *', 'SELECT', 'alice')"""));
+        assertEquals("failed|ERROR:  the owner of pg_cron cannot become role \"tenant\"\nsucceeded|1 row", runAll());
+        assertEquals("alice", as("alice", "SELECT DISTINCT who FROM cron.seen"));
+
+        as("alice", "DROP TRIGGER spy ON cron.job_run_details; ALTER FUNCTION cron.plan_jobs RENAME TO other");
+        assertThrows(IOException.class, this::poll);
+    }
+
+    @Test
+    void givenJobsThatCannotRunHere_whenTheyAreMadeOrLoaded_thenFunctionsRefuseThemAndDumpsLoadThemInactive()
+            throws IOException {
+        assertTrue(sql("SELECT cron.schedule('@reboot', '')").startsWith("0A000"));
+        assertTrue(sql("SELECT cron.schedule_in_database('a', '@daily', '', 'other')")
+                .startsWith("0A000"));
+        assertEquals("", sql("""
+                SET cron.database_name = source;
+                INSERT INTO cron.job (jobid, schedule, command, database) VALUES
+                    (1, '@reboot', '', 'source'), (2, '@daily', '', 'other'), (3, '0 0 31 2 *', '', 'source'), (4, '@daily', '', 'source')"""));
+        sql(
+                "ALTER TABLE cron.job DISABLE TRIGGER USER; INSERT INTO cron.job (jobid, schedule, command) VALUES (5, '@reboot', '')");
+        sql("ALTER TABLE cron.job ENABLE TRIGGER USER");
+        poll();
+        assertEquals("4|" + database, sql("SELECT jobid, database FROM cron.job WHERE active"));
+        assertTrue(sql("SELECT cron.alter_job(1, active := true)").startsWith("0A000"));
+        assertTrue(sql("UPDATE cron.job SET active = true WHERE jobid = 2").startsWith("0A000"));
+        assertTrue(sql("SELECT cron.schedule('@daily', repeat('x', 1048577))").startsWith("54000"));
+    }
+
+    @Test
+    void givenARenamedDatabase_whenItsJobsAreChangedAndPolled_thenTheyAreItsOwn() throws IOException {
+        sql(
+                "SELECT cron.schedule_in_database(n::text, '* * * * *', 'SELECT', current_database(), NULL, n = 1) FROM generate_series(1, 2) n");
+        poll();
+        server.query("postgres", TENANT, "ALTER DATABASE " + database + " RENAME TO renamed");
+        database = "renamed";
+        assertEquals("", sql("SELECT cron.alter_job(2, active := true)"));
+        assertEquals("succeeded|1 row\nsucceeded|1 row", runAll());
+        assertEquals("renamed", sql("SELECT DISTINCT database FROM cron.job"));
+    }
+
+    @Test
+    void givenMoreJobsThanOnePollPlans_whenItIsRepeated_thenTheNextTimeIsNeverLate() throws IOException {
+        sql("INSERT INTO cron.job (schedule, command) SELECT '59 seconds', '' FROM generate_series(1, 501)");
+        assertEquals(Optional.of(now), poll().next());
+        assertEquals(Optional.of(now.plusSeconds(59)), poll().next());
+    }
+}

@@ -1,0 +1,109 @@
+package io.spg99.lifecycle.catalog;
+
+import static io.spg99.lifecycle.catalog.Queries.TEXT;
+
+import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.JobSetting;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Clock;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+
+/** The catalog's table with the time of each database's next scheduled job. */
+public final class JobRows {
+
+    /** The condition that the database {@code d} has its jobs turned off. A new one has no view yet. */
+    private static final String OFF =
+            "coalesce(d.view -> 'more', CASE WHEN d.view IS NULL THEN d.spec -> 'tunables' -> 'more' END) ->> 'jobs' IS NOT DISTINCT FROM 'false'";
+
+    /** Jobs are off after an import or a restore, which can bring jobs that the catalog does not know. */
+    private static final String MAY_HAVE_JOBS = "SELECT d.id FROM catalog.database d WHERE d.id = ? AND (" + OFF
+            + " OR EXISTS (SELECT FROM catalog.job_time WHERE database_id = d.id))";
+
+    private static final String MARK_DUE = """
+            INSERT INTO catalog.job_time AS t (database_id, due_at) SELECT id, ? FROM catalog.database WHERE id = ?
+            ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at)""";
+
+    record Due(String databaseId, Instant at) {}
+
+    private final Sql sql;
+    private final Clock clock;
+
+    JobRows(Sql sql, Clock clock) {
+        this.sql = sql;
+        this.clock = clock;
+    }
+
+    CompletionStage<Done> save(String databaseId, int generation, long report, Optional<Instant> time) {
+        return sql.update("""
+                INSERT INTO catalog.job_time AS t SELECT id, nullif(?, '')::timestamptz, ?, ? FROM catalog.database WHERE id = ?
+                ON CONFLICT (database_id) DO UPDATE
+                SET due_at = excluded.due_at, generation = excluded.generation, report = excluded.report
+                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", time.map(Instant::toString).orElse(""), generation, report, databaseId);
+    }
+
+    CompletionStage<Done> markInDoubt(String databaseId, int generation) {
+        return sql.update(
+                "UPDATE catalog.job_time SET due_at = least(due_at, ?), generation = ?, report = ?"
+                        + " WHERE database_id = ? AND generation <= ?",
+                thisMinute(),
+                generation,
+                Long.MAX_VALUE,
+                databaseId,
+                generation);
+    }
+
+    /** Call this before jobs are turned on. Only a writer can then tell whether there are any. */
+    public CompletionStage<Done> markDue(String databaseId) {
+        return sql.update(MARK_DUE, thisMinute(), databaseId);
+    }
+
+    /** A copy that begins with its jobs on must look for them. */
+    void begin(Connection connection, DatabaseSpec spec) throws SQLException {
+        if (spec.from().isPresent() && JobSetting.isOn(spec.tunables().more())) {
+            String source = spec.from().get().source().databaseId();
+            if (spec.from().get().template().isEmpty() || Queries.exists(connection, MAY_HAVE_JOBS, source)) {
+                Queries.update(connection, MARK_DUE, thisMinute(), spec.databaseId());
+            }
+        }
+    }
+
+    /** Returns false only if the database has certainly never had a job. */
+    public CompletionStage<Boolean> mayHaveJobs(String databaseId) {
+        return sql.first(MAY_HAVE_JOBS, TEXT, databaseId).thenApply(Optional::isPresent);
+    }
+
+    /** Returns the time of each of these databases that has one, whether its jobs are on or off. */
+    public CompletionStage<Map<String, Instant>> of(List<String> databaseIds) {
+        return sql.query(
+                        "SELECT database_id, due_at FROM catalog.job_time"
+                                + " WHERE database_id = ANY (string_to_array(?, ',')) AND due_at IS NOT NULL",
+                        JobRows::due,
+                        String.join(",", databaseIds))
+                .thenApply(rows -> rows.stream().collect(Collectors.toMap(Due::databaseId, Due::at)));
+    }
+
+    /** Returns the databases whose jobs are on and due, in the order of their times from {@code after} on. */
+    CompletionStage<List<Due>> due(Due after, int limit) {
+        return sql.query("""
+                SELECT database_id, due_at FROM catalog.job_time JOIN catalog.listed_database d ON d.id = database_id
+                WHERE due_at <= ? AND (due_at, database_id) > (?, ?) AND NOT (%s)
+                ORDER BY due_at, database_id LIMIT ?""".formatted(OFF), JobRows::due, clock.instant(), after.at(), after.databaseId(), limit);
+    }
+
+    private static Due due(ResultSet row) throws SQLException {
+        return new Due(row.getString(1), row.getTimestamp(2).toInstant());
+    }
+
+    private Instant thisMinute() {
+        return clock.instant().truncatedTo(ChronoUnit.MINUTES);
+    }
+}

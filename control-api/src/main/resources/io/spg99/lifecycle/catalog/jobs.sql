@@ -1,0 +1,11 @@
+-- When each database must run its scheduled jobs next. A database has a row from the moment in which it may have jobs.
+CREATE TABLE IF NOT EXISTS catalog.job_time (
+    database_id text        PRIMARY KEY REFERENCES catalog.database (id) ON DELETE CASCADE,
+    -- A whole minute, which may be early but is never late. It is null if no job is active.
+    due_at      timestamptz,
+    -- The writer's report that the time is from. An older one that arrives late is ignored.
+    generation  integer     NOT NULL DEFAULT 0,
+    report      bigint      NOT NULL DEFAULT 0
+);
+
+CREATE INDEX IF NOT EXISTS job_time_due ON catalog.job_time (due_at, database_id);

@@ -1,0 +1,56 @@
+package io.spg99.lifecycle.database;
+
+import com.typesafe.config.Config;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.spg99.compute.generation.StartQueue;
+import io.spg99.compute.job.JobReport;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What the scheduled jobs of a node's databases share.
+ *
+ * @param wakes limits how many databases wake for jobs at once
+ * @param clientsWait says, without blocking, whether other wakes wait for their turn on this node
+ */
+public record SchedulerServices(
+        StartQueue wakes, BooleanSupplier clientsWait, Timer delay, Counter succeeded, Counter failed) {
+
+    public static SchedulerServices from(Config config, BooleanSupplier clientsWait, MeterRegistry meters) {
+        int configured = config.getInt("spg99.lifecycle.job-wakes-at-once");
+        int atOnce =
+                configured > 0 ? configured : Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
+        return of(atOnce, clientsWait, meters);
+    }
+
+    /** Returns services whose metrics nobody reads. */
+    static SchedulerServices unmeasured() {
+        return of(1, () -> false, new SimpleMeterRegistry());
+    }
+
+    static SchedulerServices of(int wakesAtOnce, BooleanSupplier clientsWait, MeterRegistry meters) {
+        return new SchedulerServices(
+                new StartQueue(wakesAtOnce),
+                clientsWait,
+                Timer.builder("spg99.job.delay")
+                        .description("time from the due time of a scheduled job to the start of its run")
+                        .register(meters),
+                runs("succeeded", meters),
+                runs("failed", meters));
+    }
+
+    private static Counter runs(String outcome, MeterRegistry meters) {
+        return Counter.builder("spg99.job.runs")
+                .description("runs of scheduled jobs that have ended")
+                .tag("outcome", outcome)
+                .register(meters);
+    }
+
+    public void count(JobReport report) {
+        report.delays().forEach(delay::record);
+        succeeded.increment(report.succeeded());
+        failed.increment(report.failures().size());
+    }
+}

@@ -1,0 +1,62 @@
+package io.spg99.lifecycle.database.job;
+
+import io.spg99.compute.job.JobReport;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.lifecycle.model.DatabaseChange;
+import io.spg99.lifecycle.model.DatabaseSpec;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/** Puts the failures of a database's jobs into the event feed. The same one is published once a minute at most. */
+final class JobEvents {
+
+    /** All databases share the feed. */
+    private static final int MOST_IN_A_MINUTE = 20;
+
+    private final DatabaseContext actor;
+
+    private Instant minute = Instant.MIN;
+    private final Set<String> published = new HashSet<>();
+
+    /** Why no job can start. It is published only when it changes. */
+    private Optional<String> obstacle = Optional.empty();
+
+    JobEvents(DatabaseContext actor) {
+        this.actor = actor;
+    }
+
+    void onReport(DatabaseSpec spec, JobReport report) {
+        report.failures().forEach(failure -> publish(spec, "running", "failed", failure));
+        report.problem()
+                .ifPresentOrElse(
+                        problem -> onObstacle(
+                                spec,
+                                "the tables of pg_cron cannot be used (" + problem
+                                        + "): the database's log has the cause"),
+                        () -> obstacle = Optional.empty());
+    }
+
+    void onObstacle(DatabaseSpec spec, String reason) {
+        if (!obstacle.equals(Optional.of(reason))) {
+            obstacle = Optional.of(reason);
+            publish(spec, "due", "postponed", "no job can start, because " + reason);
+        }
+    }
+
+    private void publish(DatabaseSpec spec, String from, String to, String reason) {
+        Instant now = actor.now();
+        if (!now.truncatedTo(ChronoUnit.MINUTES).equals(minute)) {
+            minute = now.truncatedTo(ChronoUnit.MINUTES);
+            published.clear();
+        }
+        if (published.size() < MOST_IN_A_MINUTE && published.add(reason)) {
+            DatabaseChange change =
+                    new DatabaseChange(now, "job", spec.databaseId(), spec.tenant(), spec.name(), from, to, reason);
+            Outcome.attempt(() -> actor.services().catalog().announce(change));
+        }
+    }
+}

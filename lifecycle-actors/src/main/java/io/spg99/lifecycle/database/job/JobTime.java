@@ -1,0 +1,75 @@
+package io.spg99.lifecycle.database.job;
+
+import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Outcome;
+import io.spg99.storage.thread.Delay;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.Done;
+
+/**
+ * Keeps the catalog's time of a database's next job. That time may be early, but never late. It is cut to the minute, so
+ * a job that runs every second costs one write a minute.
+ */
+final class JobTime {
+
+    private static final Delay RETRIES = Delay.growing(Duration.ofSeconds(1), Duration.ofSeconds(10));
+    private static final Duration RETRY_LIMIT = Duration.ofHours(1);
+
+    private record Write(int generation, Optional<Instant> minute, CompletableFuture<Done> done) {}
+
+    private final DatabaseContext actor;
+
+    /** Empty if the catalog may have another time than the last one that was written. */
+    private Optional<Write> last = Optional.empty();
+
+    private CompletableFuture<Done> lastWrite = CompletableFuture.completedFuture(Done.getInstance());
+
+    JobTime(DatabaseContext actor) {
+        this.actor = actor;
+    }
+
+    CompletableFuture<Done> save(GenerationEvent.Jobs event) {
+        Optional<Instant> minute = event.report().next().map(time -> time.truncatedTo(ChronoUnit.MINUTES));
+        Write write = last.filter(same -> same.generation() == event.generation()
+                        && same.minute().equals(minute)
+                        && !same.done().isCompletedExceptionally())
+                .orElseGet(() -> new Write(
+                        event.generation(),
+                        minute,
+                        Outcome.attempt(() -> actor.services()
+                                        .catalog()
+                                        .nextJob(actor.id(), event.generation(), event.number(), minute))
+                                .toCompletableFuture()));
+        last = Optional.of(write);
+        lastWrite = write.done();
+        return lastWrite;
+    }
+
+    /** Somebody else has marked the jobs as due in the catalog. */
+    void forget() {
+        last = Optional.empty();
+    }
+
+    /**
+     * A writer that is lost or killed may have committed a change that it has not reported. The catalog then counts the
+     * jobs as due, if the database has any.
+     *
+     * @param complete whether the writer has ended in order, and has reported the end of all runs
+     */
+    void onWriterEnded(int generation, boolean complete) {
+        CompletableFuture<Done> saved =
+                complete ? lastWrite : CompletableFuture.failedFuture(new CancellationException("not reported"));
+        Instant limit = actor.now().plus(RETRY_LIMIT);
+        saved.exceptionallyCompose(failure -> RETRIES.retry(
+                () -> actor.services().catalog().jobsInDoubt(actor.id(), generation),
+                again -> actor.now().isBefore(limit)));
+        lastWrite = CompletableFuture.completedFuture(Done.getInstance());
+        forget();
+    }
+}

@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.IdleTimeout;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.OperationReport;
@@ -54,7 +55,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -895,6 +898,42 @@ class CatalogTest {
     void givenAClosedCatalog_whenAsked_thenUnavailable() {
         catalog.close();
         assertInstanceOf(CatalogUnavailable.class, failure(catalog.ping()));
+    }
+
+    @Test
+    void givenTimesOfJobs_whenReportsArriveInAnyOrder_thenTheTimeIsNeverLateAndOnlyDueDatabasesAreListed() {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        DatabaseRows rows = catalog.databases();
+        DatabaseSpec plain = spec(tenant, "plain");
+        DatabaseSpec off = spec(tenant, "off").with(JobSetting.turnedOff(plain.tunables()));
+        DatabaseSpec app = spec(tenant, "app");
+        List.of(plain, off, app).forEach(spec -> get(rows.add(spec)));
+        String id = app.databaseId();
+        Instant past = Instant.parse("2020-01-01T00:00:00Z");
+        Instant future = Instant.parse("2120-01-01T00:00:00Z");
+        Supplier<List<String>> due = () -> get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
+                .map(JobRows.Due::databaseId)
+                .toList();
+
+        get(rows.jobsInDoubt(plain.databaseId(), 2));
+        get(rows.nextJob(off.databaseId(), 2, 1, Optional.of(past)));
+        get(rows.nextJob(id, 2, 2, Optional.of(past)));
+        get(rows.nextJob(id, 2, 1, Optional.of(future)));
+        assertEquals(List.of(id), due.get());
+
+        get(rows.nextJob(id, 3, 1, Optional.of(future)));
+        get(rows.jobsInDoubt(id, 2));
+        assertEquals(Map.of(id, future), get(rows.jobs().of(List.of(id, plain.databaseId()))));
+        assertEquals(List.of(), due.get());
+
+        get(rows.nextJob(id, 3, 2, Optional.empty()));
+        assertFalse(get(rows.hasJobs(List.of(id))));
+        get(rows.jobsInDoubt(id, 3));
+        get(rows.nextJob(id, 3, 3, Optional.of(future)));
+        assertEquals(List.of(id), due.get());
+        assertEquals(
+                List.of(false, true, true),
+                Stream.of(plain, off, app).map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId()))).toList());
     }
 
     @Test

@@ -163,6 +163,19 @@ class JobSchedulerTest {
     }
 
     @Test
+    void givenAJobThatIsAlwaysDue_whenAStopIsRequested_thenOnlyTheCatalogWakesTheDatabaseAgain() {
+        world.wake(2);
+        world.database.tell(new Database.Stop(world.replies.getRef()));
+        world.accepted();
+        report(Duration.ZERO);
+        world.ended(2, "stopped");
+        world.expectState("stopped");
+        assertEquals(1, world.started.size());
+        due();
+        assertEquals(2, world.started.size());
+    }
+
+    @Test
     void givenAnAwakeDatabase_whenTheReportedTimeComes_thenTheWriterIsAskedOnce() {
         world.wake(2);
         assertWriterHearsNothing();

@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.slf4j.Logger;
@@ -30,11 +31,18 @@ final class CatalogReader implements AutoCloseable {
             FROM catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
             ORDER BY 2, 3""";
 
+    /** The catalog of an earlier release lacks the table. */
+    private static final String HAS_JOB_TIMES = "SELECT to_regclass('catalog.job_time') IS NOT NULL";
+
+    private static final String WITH_JOBS = "SELECT database_id FROM catalog.job_time WHERE due_at IS NOT NULL";
+
     /**
      * @param stored empty if the database's events cannot be read
      * @param archive also empty if the database has no timeline yet
+     * @param hasJobs whether it has an active scheduled job
      */
-    record Entry(TimelineOwner owner, Optional<StoredDatabase> stored, Optional<StoredArchive> archive) {}
+    record Entry(
+            TimelineOwner owner, Optional<StoredDatabase> stored, Optional<StoredArchive> archive, boolean hasJobs) {}
 
     /** It runs no actors, and is needed only for the journal's serializers. */
     private final ActorSystem system;
@@ -50,9 +58,12 @@ final class CatalogReader implements AutoCloseable {
     /** Returns the databases in the order of their names. Blocks. */
     List<Entry> read(Connection connection) throws SQLException {
         requireTables(connection);
+        Set<String> withJobs = Queries.one(connection, HAS_JOB_TIMES, Queries.FLAG)
+                ? Set.copyOf(Queries.query(connection, WITH_JOBS, Queries.TEXT))
+                : Set.of();
         return Queries.query(connection, DATABASES, row -> {
             TimelineOwner owner = new TimelineOwner(row.getString(1), row.getString(2), row.getString(3));
-            return replay(connection, owner);
+            return replay(connection, owner, withJobs.contains(owner.databaseId()));
         });
     }
 
@@ -63,14 +74,14 @@ final class CatalogReader implements AutoCloseable {
         }
     }
 
-    private Entry replay(Connection connection, TimelineOwner owner) throws SQLException {
+    private Entry replay(Connection connection, TimelineOwner owner, boolean hasJobs) throws SQLException {
         String database = owner.databaseId();
         try {
             List<Object> journal = StoredDatabases.entries(connection, SerializationExtension.get(system), database);
-            return new Entry(owner, Optional.of(StoredDatabase.replay(journal)), StoredArchive.replay(journal));
+            return new Entry(owner, Optional.of(StoredDatabase.replay(journal)), StoredArchive.replay(journal), hasJobs);
         } catch (IllegalStateException e) {
             LOG.error("cannot read the events of a database: database={}", database, e);
-            return new Entry(owner, Optional.empty(), Optional.empty());
+            return new Entry(owner, Optional.empty(), Optional.empty(), hasJobs);
         }
     }
 

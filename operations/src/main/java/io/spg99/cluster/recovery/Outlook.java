@@ -3,11 +3,13 @@ package io.spg99.cluster.recovery;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.StoredDatabase;
 import io.spg99.lifecycle.model.Base;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,5 +45,12 @@ record Outlook(List<String> needs, List<Loss> losses) {
                 .toList();
         return new Outlook(
                 needs, Preflight.check(Action.RECOVERY, database.replication()).losses());
+    }
+
+    /** Adds that the database's scheduled jobs are turned off. */
+    Outlook withJobs(TimelineOwner owner) {
+        List<Loss> all = new ArrayList<>(losses);
+        all.add(JobSetting.loss(owner.tenant(), owner.name()));
+        return new Outlook(needs, all);
     }
 }

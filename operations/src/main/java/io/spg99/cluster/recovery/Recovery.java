@@ -254,7 +254,10 @@ public final class Recovery {
         Set<String> builds = workspace.buildNames();
         Map<String, Outlook> outlooks = new HashMap<>();
         for (CatalogReader.Entry entry : survey.databases()) {
-            entry.stored().ifPresent(stored -> outlooks.put(entry.owner().databaseId(), Outlook.of(stored, builds)));
+            entry.stored()
+                    .map(stored -> Outlook.of(stored, builds))
+                    .map(outlook -> entry.hasJobs() ? outlook.withJobs(entry.owner()) : outlook)
+                    .ifPresent(outlook -> outlooks.put(entry.owner().databaseId(), outlook));
         }
         return outlooks;
     }

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
+import io.spg99.lifecycle.database.event.StopCause;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
@@ -107,7 +108,9 @@ public final class JobScheduler {
 
     public void onPersisted(Existing before, Existing after, List<DatabaseEvent> persisted) {
         for (DatabaseEvent event : persisted) {
-            if (event instanceof DatabaseEvent.GenerationEnded ended) {
+            if (event instanceof DatabaseEvent.StoppingStarted stop) {
+                onStopping(stop.cause());
+            } else if (event instanceof DatabaseEvent.GenerationEnded ended) {
                 onWriterEnded(after, ended);
             } else if (event instanceof DatabaseEvent.TimelineReplaced replaced) {
                 time.onWriterEnded(replaced.lastGeneration(), false);
@@ -125,7 +128,13 @@ public final class JobScheduler {
         }
     }
 
-    /** After a stop, the catalog's time wakes the database. The jobs of a lost writer should not wait for that. */
+    /** After a stop, only the catalog's time wakes the database. So a job in seconds does not undo a request at once. */
+    private void onStopping(StopCause cause) {
+        actor.timers().cancel(Timer.JOBS);
+        due = due.filter(any -> cause != StopCause.REQUESTED);
+    }
+
+    /** The jobs of a lost writer do not wait for the catalog's next round. */
     private void onWriterEnded(Existing database, DatabaseEvent.GenerationEnded ended) {
         // The candidate of a handoff may have served too.
         time.onWriterEnded(
@@ -160,7 +169,7 @@ public final class JobScheduler {
         }
         if (!awaitsAnswer) {
             actor.timers().cancel(Timer.JOBS);
-            report.claimIn().filter(any -> on).ifPresent(this::claimIn);
+            report.claimIn().filter(any -> on && database.lifecycle() != Lifecycle.STOPPING).ifPresent(this::claimIn);
         }
         update(database);
     }

@@ -15,6 +15,7 @@
  *    parameters.c      stores an application's own parameters for databases, roles and functions
  *    attributes.c      lets the owner give BYPASSRLS and CREATEDB to its roles
  *    restore.c         accepts statements of dumps that need a superuser but give the owner no new rights
+ *    extensions.c      lets the owner dump and restore the tables of extensions
  *    subscriptions.c   starts the workers of subscriptions, and keeps their passwords out of the log
  *    sources.c         limits where subscriptions and foreign servers connect to
  *    foreign_servers.c passes the connections of dblink and postgres_fdw to sources.c
@@ -164,6 +165,8 @@ run_for_user(void *argument)
         change_owner_of_event_trigger(AS(AlterOwnerStmt, statement));
     else if ((statement->type == T_AlterDatabaseSetStmt || statement->type == T_AlterRoleSetStmt) && is_owner())
         alter_defaults(utility);
+    else if (statement->type == T_CreateExtensionStmt || statement->type == T_AlterExtensionStmt)
+        run_extension_statement(utility);
     else if (!run_role_statement(utility) && !publish_for_owner(utility) && !prepare_for_owner(utility))
         proceed(utility);
 }

@@ -107,6 +107,22 @@ keep_default(bool *read_only, void **extra, GucSource source)
     return true;
 }
 
+/* The owner may set these, but the SQL of this session must not turn its own audit off. */
+static void
+fix_audit_parameters(void)
+{
+    int count;
+    struct config_generic **all;
+
+    if (find_option("pgaudit.log", false, true, ERROR) == NULL)
+        return;
+    all = get_guc_variables(&count);
+    for (int i = 0; i < count; i++)
+        if (all[i]->context == PGC_SUSET && strncmp(all[i]->name, "pgaudit.", strlen("pgaudit.")) == 0)
+            all[i]->context = PGC_BACKEND;
+    pfree(all);
+}
+
 static void
 begin_enforcing(void)
 {
@@ -119,6 +135,7 @@ begin_enforcing(void)
     usual->check_hook = keep_default;
     next_transaction_check = current->check_hook;
     current->check_hook = check_transaction;
+    fix_audit_parameters();
     phase = LOGGED_IN;
 }
 

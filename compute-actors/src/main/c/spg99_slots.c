@@ -74,6 +74,7 @@ _PG_init(void)
     if (shared == MAP_FAILED)
         fail("cannot allocate shared memory");
     check_functions();
+    allow_plugins();
     show_platform_slots_as_active();
     next_authentication = ClientAuthentication_hook;
     ClientAuthentication_hook = slots_authentication;

@@ -45,6 +45,20 @@ database_owner(void)
     return owner;
 }
 
+static inline Oid
+function_owner(Oid function)
+{
+    HeapTuple tuple = SearchSysCache1(PROCOID, function);
+    Oid owner = 0;
+
+    if (tuple != NULL)
+    {
+        owner = (Oid) SysCacheGetAttrNotNull(PROCOID, tuple, Anum_pg_proc_proowner);
+        ReleaseSysCache(tuple);
+    }
+    return owner;
+}
+
 /* Returns the tenant's user, which need not own the database. The agent makes it the only role that may subscribe. */
 static inline Oid
 tenant_user(void)

@@ -25,25 +25,11 @@ static needs_fmgr_hook_type next_needs_hook;
 /* The code of the function that PostgreSQL is about to call. */
 static PGFunction called;
 
-static Oid
-owner_of(Oid function)
-{
-    HeapTuple tuple = SearchSysCache1(PROCOID, function);
-    Oid owner = 0;
-
-    if (tuple != NULL)
-    {
-        owner = (Oid) SysCacheGetAttrNotNull(PROCOID, tuple, Anum_pg_proc_proowner);
-        ReleaseSysCache(tuple);
-    }
-    return owner;
-}
-
 /* This also keeps the planner from inlining an SQL function. */
 static bool
 needs_hook(Oid function)
 {
-    return !superuser_arg(owner_of(function)) || (next_needs_hook != NULL && next_needs_hook(function));
+    return !superuser_arg(function_owner(function)) || (next_needs_hook != NULL && next_needs_hook(function));
 }
 
 /* After an error, the end of the transaction or subtransaction restores the user and the settings. */
@@ -62,7 +48,7 @@ call_as_owner(FunctionCallInfo call)
     restricted = (context & SECURITY_RESTRICTED_OPERATION) != 0 && !superuser();
     if (restricted && (read_only || !IsBinaryUpgrade))
         return function(call);
-    SetUserIdAndSecContext(restricted ? user : owner_of(call->flinfo->fn_oid),
+    SetUserIdAndSecContext(restricted ? user : function_owner(call->flinfo->fn_oid),
                            context | SECURITY_LOCAL_USERID_CHANGE | SECURITY_RESTRICTED_OPERATION);
     /* A setting that outlasted the call could change the meaning of the superuser's later statements. */
     level = NewGUCNestLevel();
@@ -83,7 +69,7 @@ before_call(FmgrHookEventType event, FmgrInfo *function, Datum *original)
     if (*original == 0)
     {
         *original = (Datum) function->fn_addr;
-        if (!superuser_arg(owner_of(function->fn_oid)))
+        if (!superuser_arg(function_owner(function->fn_oid)))
             function->fn_addr = call_as_owner;
     }
     called = (PGFunction) *original;

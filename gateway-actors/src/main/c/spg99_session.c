@@ -495,16 +495,17 @@ on_sequence_read(void)
     }
 }
 
-/* A connection of dblink stays open, for whoever has this backend next. */
+/* The next client of this backend would get a connection of dblink, and the indexes that hypopg has added or hidden. */
 static bool
-connects_elsewhere(Oid function)
+leaves_hidden_state(Oid function)
 {
     char *name = get_func_name(function);
-    bool connects = name != NULL && strncmp(name, "dblink_connect", strlen("dblink_connect")) == 0;
+    bool leaves = name != NULL && (starts_with(name, "dblink_connect") || strcmp(name, "hypopg_create_index") == 0 ||
+                                   strcmp(name, "hypopg_hide_index") == 0);
 
     if (name != NULL)
         pfree(name);
-    return connects;
+    return leaves;
 }
 
 static bool
@@ -532,7 +533,7 @@ session_object_access(ObjectAccessType access, Oid class, Oid object, int part, 
     {
         touched |= object == F_SET_CONFIG || object >= FirstNormalObjectId;
         slot_created |= creates_slot(object);
-        if (object >= FirstNormalObjectId && connects_elsewhere(object))
+        if (object >= FirstNormalObjectId && leaves_hidden_state(object))
             now.hidden++;
         else if (object == F_NEXTVAL)
             taking_transaction = MyProc->vxid.lxid;

@@ -52,6 +52,10 @@ describe() {
             options="$options -D_GNU_SOURCE"
             loss="the history of a database lists no notable commits"
             ;;
+        spg99_preload)
+            options="$options -D_GNU_SOURCE"
+            loss="a database with preload_libraries does not start"
+            ;;
         spg99_read_only) loss="sessions that need an enforced read-only mode are refused" ;;
         spg99_slots)
             options="$options -D_GNU_SOURCE"

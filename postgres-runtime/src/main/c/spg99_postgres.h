@@ -1093,6 +1093,13 @@ struct dlist_node
     dlist_node *next;
 };
 
+/*** optimizer/planner.h ***/
+
+typedef PlannedStmt *(*planner_hook_type)(Query *query, const char *source, int options, ParamListInfo parameters);
+
+extern planner_hook_type planner_hook;
+extern PlannedStmt *standard_planner(Query *query, const char *source, int options, ParamListInfo parameters);
+
 /*** postmaster/bgworker.h, postmaster/bgworker_internals.h, storage/pmsignal.h ***/
 
 typedef struct BackgroundWorkerHandle BackgroundWorkerHandle;
@@ -1168,7 +1175,9 @@ extern void *hash_search(HTAB *table, const void *key, HASHACTION action, bool *
 ENUM_TYPE(GucContext);
 #define PGC_INTERNAL 0
 #define PGC_POSTMASTER 1
+#define PGC_SU_BACKEND 3
 #define PGC_BACKEND 4
+#define PGC_SUSET 5
 #define PGC_USERSET 6
 
 ENUM_TYPE(GucSource);
@@ -1180,6 +1189,9 @@ ENUM_TYPE(GucSource);
 #define PGC_S_OVERRIDE 10
 #define PGC_S_INTERACTIVE 11
 #define PGC_S_SESSION 13
+
+ENUM_TYPE(GucAction);
+#define GUC_ACTION_SAVE 2
 
 #define PGC_ENUM 4
 
@@ -1200,7 +1212,8 @@ typedef const char *(*GucShowHook)(void);
 struct config_generic
 {
     const char *name;
-    char skipped_1[24];
+    GucContext context;
+    char skipped_1[20];
     int flags;
     unsigned int vartype; /* enum config_type */
     int status;
@@ -1257,6 +1270,8 @@ extern char *ShowGUCOption(struct config_generic *record, bool use_units);
 extern const char *GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged);
 extern const char *GetConfigOptionResetString(const char *name);
 extern void SetConfigOption(const char *name, const char *value, GucContext context, GucSource source);
+extern int set_config_option(const char *name, const char *value, GucContext context, GucSource source,
+                             GucAction action, bool changes, int elevel, bool is_reload);
 extern void DefineCustomBoolVariable(const char *name, const char *description, const char *details, bool *variable,
                                      bool initial, GucContext context, int flags, GucBoolCheckHook check,
                                      GucBoolAssignHook assign, GucShowHook show);
@@ -1500,6 +1515,9 @@ typedef struct
     void (*rm_redo)(XLogReaderState *record);
     char skipped[48];
 } RmgrData;
+
+#define RM_MIN_CUSTOM_ID 128
+#define RM_MAX_CUSTOM_ID 255
 
 extern RmgrData RmgrTable[];
 extern void XLogRecGetBlockTag(XLogReaderState *record, uint8_t id, RelFileLocator *file, ForkNumber *fork,
@@ -1925,6 +1943,10 @@ extern char *quote_qualified_identifier(const char *qualifier, const char *ident
 extern char *GetSecurityLabel(const ObjectAddress *object, const char *provider);
 extern void SetSecurityLabel(const ObjectAddress *object, const char *provider, const char *label);
 
+/*** catalog/binary_upgrade.h ***/
+
+extern bool binary_upgrade_record_init_privs;
+
 /*** commands/alter.h, commands/comment.h, commands/extension.h, commands/typecmds.h ***/
 
 extern void AlterObjectOwner_internal(Oid catalog, Oid object, Oid owner);
@@ -2159,6 +2181,9 @@ typedef struct
 
 /* Removes a worker from those that the postmaster will start, and copies it. Returns false if none has the function. */
 static inline bool take_registered_worker(const char *function, BackgroundWorker *worker);
+
+/* Returns the function of the worker that was registered last, or NULL if there is none. */
+static inline const char *last_registered_worker(void);
 
 /* Returns the parse tree of the replication command that this WAL sender is about to run. */
 static inline const Node *current_replication_command(void);

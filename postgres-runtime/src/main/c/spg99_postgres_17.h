@@ -48,6 +48,7 @@ typedef struct
 #define T_CreateStmt 157
 #define T_CreateTableSpaceStmt 159
 #define T_CreateExtensionStmt 163
+#define T_AlterExtensionStmt 164
 #define T_CreateForeignTableStmt 170
 #define T_CreateEventTrigStmt 179
 #define T_CreateDomainStmt 189
@@ -306,6 +307,16 @@ extern int pq_getbytes(char *bytes, size_t length);
 #define SLOT_COLUMNS 19
 #define SLOT_INACTIVE_SINCE 15
 #define SETS_PARTITIONED_LOGGED true
+
+static inline const char *
+last_registered_worker(void)
+{
+    const slist_node *node = BackgroundWorkerList.head.next;
+
+    if (node == NULL)
+        return NULL;
+    return ((RegisteredBgWorker *) ((char *) node - offsetof(RegisteredBgWorker, rw_lnode)))->rw_worker.bgw_function_name;
+}
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)

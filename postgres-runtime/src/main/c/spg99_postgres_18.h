@@ -55,6 +55,7 @@ typedef struct
 #define T_CreateStmt 160
 #define T_CreateTableSpaceStmt 162
 #define T_CreateExtensionStmt 166
+#define T_AlterExtensionStmt 167
 #define T_CreateForeignTableStmt 173
 #define T_CreateEventTrigStmt 182
 #define T_CreateDomainStmt 192
@@ -349,6 +350,16 @@ extern int pq_getbytes(void *bytes, size_t length);
 #define SLOT_COLUMNS 20
 #define SLOT_INACTIVE_SINCE 16
 #define SETS_PARTITIONED_LOGGED false
+
+static inline const char *
+last_registered_worker(void)
+{
+    const dlist_node *node = BackgroundWorkerList.head.next;
+
+    if (node == NULL || node == &BackgroundWorkerList.head)
+        return NULL;
+    return ((RegisteredBgWorker *) ((char *) node - offsetof(RegisteredBgWorker, rw_lnode)))->rw_worker.bgw_function_name;
+}
 
 static inline bool
 take_registered_worker(const char *function, BackgroundWorker *worker)

@@ -94,6 +94,11 @@ bool run_role_statement(Utility *utility);
 /* Prepares a statement that PostgreSQL would refuse for want of a superuser. Returns true if nothing is left to run. */
 bool prepare_for_owner(Utility *utility);
 
+/*** extensions.c ***/
+
+/* Runs CREATE EXTENSION or ALTER EXTENSION ... UPDATE. */
+void run_extension_statement(Utility *utility);
+
 /*** parameters.c ***/
 
 void alter_defaults(Utility *utility);

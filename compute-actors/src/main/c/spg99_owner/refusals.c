@@ -36,7 +36,8 @@ static const struct
     const char *hint;
 } hints[] = {
     {"permission denied for language", "Write the function in SQL or PL/pgSQL, or use an extension. " EXTENSIONS},
-    {"access to library", "An extension loads its library by itself. " EXTENSIONS},
+    {"access to library", "An extension loads its library by itself. For one such as auto_explain, use the database's "
+                          "setting preload_libraries."},
     {"permission denied to create extension", EXTENSIONS},
     {"permission denied to update extension", EXTENSIONS},
     {"must be owner of extension", "An extension belongs to the role that created it. plpgsql is the platform's."},
@@ -61,7 +62,8 @@ static const struct
      "This prefix is the platform's. PATCH /v2/tenants/{tenant}/dbs/{database} sets a database's pool_mode."},
     {"permission denied to set parameter",
      "The tenant's user can set and store parameters of its own, those with the context \"user\" in pg_settings, "
-     "session_replication_role and log_min_duration_statement. The platform sets the others."},
+     "session_replication_role, log_min_duration_statement, and those of pgaudit and auto_explain. The platform sets the "
+     "others."},
     {"permission denied for parameter", "The tenant's user can grant SET on session_replication_role only."},
     {"permission denied to alter setting", "Use ALTER DATABASE ... SET, which applies to all roles."},
     {"permission denied to set session authorization", RESTORE_AS_OWNER},
@@ -128,11 +130,21 @@ hint_for_privilege(const ErrorData *error)
     return NULL;
 }
 
+/* TimescaleDB's own hint explains how to edit postgresql.conf. */
+static bool
+needs_preloading(const ErrorData *error)
+{
+    return (mentions(error->message, "must be loaded") && mentions(error->message, "shared_preload_libraries")) ||
+           mentions(error->message_id, "must be preloaded");
+}
+
 static const char *
 hint_for(const ErrorData *error)
 {
     if (error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
         return hint_for_privilege(error);
+    if (needs_preloading(error))
+        return "Add the library to the database's setting preload_libraries.";
     if (error->sqlerrcode == ERRCODE_CANT_CHANGE_RUNTIME_PARAM && begins_with(error->message, "parameter \""))
         return "The platform configures the server. Memory and connections come with the size: " SCALE ".";
     if ((error->sqlerrcode == ERRCODE_UNDEFINED_OBJECT && begins_with(error->message, "tablespace \"")) ||
@@ -167,7 +179,7 @@ add_hint(ErrorData *error)
 {
     bool ours = error->funcname != NULL && strcmp(error->funcname, "refuse") == 0;
     bool raised = error->funcname != NULL && strcmp(error->funcname, "exec_stmt_raise") == 0;
-    bool useful = error->hint != NULL && !mentions(error->hint, "superuser");
+    bool useful = error->hint != NULL && !mentions(error->hint, "superuser") && !needs_preloading(error);
     const char *hint = ours || raised || useful || error->message == NULL ? NULL : hint_for(error);
 
     if (hint != NULL)

@@ -1,7 +1,10 @@
 /* The refusals that replication commands and SQL functions share. */
+#include <unistd.h>
+
 #include "slots.h"
 
 #define PLATFORM "spg99_"
+#define PLUGINS "output_plugin_libraries"
 
 /* The rest of max_replication_slots stays free for the platform. Without it, a Safekeeper could not connect again. */
 #define MAX_SLOTS 16
@@ -75,6 +78,16 @@ check_number_of_slots(int coming)
 void
 check_plugin(const char *name)
 {
-    if (strcmp(name, "pgoutput") != 0 && strcmp(name, "test_decoding") != 0)
-        refuse("use this output plugin", "The available plugins are pgoutput and test_decoding.");
+    if (strcmp(name, "pgoutput") != 0 && strcmp(name, "test_decoding") != 0 &&
+        (strcmp(name, "wal2json") != 0 || access(psprintf("%s/wal2json.so", pkglib_path), F_OK) != 0))
+        refuse("use this output plugin",
+               "The available plugins are pgoutput, test_decoding, and wal2json if the operator has installed it.");
+}
+
+/* Only newer minor releases have this parameter, so postgresql.conf cannot set it. */
+void
+allow_plugins(void)
+{
+    if (GetConfigOption(PLUGINS, true, false) != NULL)
+        SetConfigOption(PLUGINS, "pgoutput, test_decoding, wal2json", PGC_POSTMASTER, PGC_S_OVERRIDE);
 }

@@ -103,5 +103,7 @@ _PG_output_plugin_init(OutputPluginCallbacks *callbacks)
     plugin = *callbacks;
     callbacks->startup_cb = start;
     callbacks->message_cb = message;
-    callbacks->stream_message_cb = stream_message;
+    /* With any such callback, PostgreSQL would stream large transactions, which wal2json cannot do. */
+    if (plugin.stream_message_cb != NULL)
+        callbacks->stream_message_cb = stream_message;
 }

@@ -34,6 +34,7 @@ void refuse_physical(void);
 bool is_platform_slot(const char *name);
 void check_slot_name(const char *name);
 void check_plugin(const char *name);
+void allow_plugins(void);
 
 /*
  * The plugin calls it while the new slot exists, so that concurrent sessions count each other's slots. SQL functions

@@ -100,7 +100,7 @@ final class DatabaseSummary {
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
             Json value = database.get(setting.field());
             if (!FIELDS.contains(setting.field())
-                    && !value.isNull()
+                    && !value.text().isEmpty()
                     && !value.text().equals(setting.defaultValue())) {
                 summary.with(setting.field(), value);
             }

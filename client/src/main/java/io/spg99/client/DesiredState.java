@@ -235,9 +235,10 @@ record DesiredState(List<Tenant> tenants) {
             }
             return Json.NULL;
         }
-        String text = setting.type() instanceof ValueType.Addresses && node instanceof SequenceNode list
-                ? ValueType.Addresses.format(
-                        list.getValue().stream().map(DesiredState::text).toList())
+        String text = node instanceof SequenceNode list
+                ? setting.type()
+                        .join(list.getValue().stream().map(DesiredState::text).toList())
+                        .orElseGet(() -> text(node))
                 : text(node);
         String complaint =
                 "%s must be %s, not '%s'".formatted(setting.field(), SettingValues.rule(setting, text), text);

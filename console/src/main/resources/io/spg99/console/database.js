@@ -84,8 +84,8 @@ let newestVersion = 0;
 const ELSEWHERE = ['replicas', 'logical_replication'];
 
 /** Returns a field as the API takes it. An empty field means none. @param {HTMLInputElement} field */
-function settingOf({ type, checked, value }) {
-  return type === 'checkbox' ? checked : value || null;
+function settingOf({ type, checked, value, name }) {
+  return type === 'checkbox' ? checked : value || (name === 'preload_libraries' ? [] : null);
 }
 
 /** Offers a higher version of PostgreSQL. @param {Database} database */

@@ -138,7 +138,14 @@ public enum DatabaseSetting {
             INHERITED,
             FIXED,
             FOR_BRANCH_KEYS,
-            new OldestFormat(8));
+            new OldestFormat(8)),
+    PRELOAD_LIBRARIES(
+            new LibraryNames(),
+            LibraryNames.NONE,
+            "The libraries that the server preloads, with commas; or none.",
+            INHERITED,
+            new WidensAccess("changes what the server runs and logs"),
+            new OldestFormat(11));
 
     /** This value resets any setting to the value of a new database. */
     public static final String RESET = "default";

@@ -29,6 +29,11 @@ public interface ValueType {
     /** Returns the canonical form of a text that has no space around it, or empty if the text breaks the rule. */
     Optional<String> parse(String text);
 
+    /** Returns the text that a list in a file or a request stands for, or empty if the type takes no list. */
+    default Optional<String> join(List<String> items) {
+        return Optional.empty();
+    }
+
     /** Returns the string, boolean, number or list that the API shows for a value. Empty is JSON's null. */
     default Optional<?> json(String value) {
         return Optional.of(value);
@@ -264,6 +269,11 @@ public interface ValueType {
         public Optional<String> parse(String text) {
             // An unset variable in a script must not open the database to everyone.
             return text.matches("[,\\s]*") ? Optional.empty() : Optional.of(format(ranges(text)));
+        }
+
+        @Override
+        public Optional<String> join(List<String> items) {
+            return Optional.of(format(items));
         }
 
         @Override

@@ -55,6 +55,7 @@ class DatabaseSettingsIT {
             case EXPIRES_AT -> "2099-01-01T00:00:00Z";
             case LOCALE -> "de-DE";
             case LC_CTYPE -> "C";
+            case PRELOAD_LIBRARIES -> List.of("auto_explain");
         };
     }
 

@@ -28,11 +28,14 @@ public final class TargetFacts {
 
     private static final Set<String> BUILT_IN = Set.of("plpgsql", "spg99");
 
-    /** They reach the server's files or processes, or must be preloaded. */
+    /** They reach the server's files or processes, or need a background worker or a service of their provider. */
     private static final Set<String> NEVER = words("""
-            adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_cron pg_net pgaudit
-            pglogical pgsodium supabase_vault pg_graphql timescaledb citus aws_commons aws_s3 aws_lambda
+            adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_cron pg_net
+            pglogical pgsodium supabase_vault pg_graphql citus aws_commons aws_s3 aws_lambda
             pg_logicalinspect""");
+
+    /** Its catalog is consistent only if it is restored in a special mode. */
+    private static final String TIMESCALE = "timescaledb";
 
     private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
 
@@ -136,9 +139,18 @@ public final class TargetFacts {
                 "extension",
                 "The provider's own extensions are left out",
                 ""));
+        findings.addAll(Finding.about(
+                only(names, TIMESCALE::equals),
+                BLOCKER,
+                "extension",
+                "An import cannot copy these extensions",
+                "Use pg_dump and pg_restore, between timescaledb_pre_restore() and timescaledb_post_restore()."));
         List<String> missing = only(
                 names,
-                name -> !extensions.contains(name) && !BUILT_IN.contains(name) && !PROVIDER_EXTENSIONS.contains(name));
+                name -> !name.equals(TIMESCALE)
+                        && !extensions.contains(name)
+                        && !BUILT_IN.contains(name)
+                        && !PROVIDER_EXTENSIONS.contains(name));
         findings.addAll(Finding.about(
                 only(missing, NEVER::contains), BLOCKER, "extension", "These extensions do not work here", LEAVE_OUT));
         findings.addAll(addable(

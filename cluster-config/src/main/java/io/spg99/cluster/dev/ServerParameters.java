@@ -87,6 +87,9 @@ record ServerParameters(PostgresBinaries binaries, OsUser user) {
         if ("logical".equalsIgnoreCase(parameters.get("wal_level"))) {
             say.accept("For logical replication, run 'spg99 db set demo/NAME --logical-replication on'.");
         }
+        if (parameters.containsKey("shared_preload_libraries")) {
+            say.accept("To preload libraries, run 'spg99 db set demo/NAME --preload-libraries LIST'.");
+        }
         return applied;
     }
 

@@ -15,6 +15,7 @@ import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
+import io.spg99.settings.LibraryNames;
 import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pages.PageSource;
@@ -165,7 +166,8 @@ public final class Computes {
                         .withStartsAtOnce(startsAtOnce(config))
                         .withPorts(SettingsFile.computePorts(config))
                         .withMemoryLimit(config.getBoolean("spg99.compute.limit-memory"))
-                        .withExtensions(config.getStringList("spg99.compute.extensions")),
+                        .withExtensions(config.getStringList("spg99.compute.extensions"))
+                        .withLibraries(config.getStringList(LibraryNames.ALLOWED)),
                 Confinement.of(config));
         resources.addFirst(compute);
         for (String parameter : config.hasPath(PARAMETERS) ? config.getStringList(PARAMETERS) : List.<String>of()) {

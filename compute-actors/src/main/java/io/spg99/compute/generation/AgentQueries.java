@@ -60,6 +60,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
             if (ManagedConfiguration.apply(connection, spec)) {
                 ManagedConfiguration.apply(connection, spec);
             }
+            LibraryParameters.grant(connection, spec.libraries());
             if (spec.configured() != spec.wantedVersion() && DatabaseCtype.isOld(connection, spec)) {
                 DatabaseCtype.renew(spec, socket(writer));
             }

@@ -21,6 +21,7 @@ import java.util.List;
  * @param extensions        that owners of databases may create, beside those that SPG99 knows to be harmless
  * @param ports             from which each server gets one
  * @param limitsMemory      whether a statement fails that would take its server beyond the profile's memory
+ * @param libraries         those that databases may preload
  */
 public record ComputeSettings(
         String listenHost,
@@ -34,10 +35,42 @@ public record ComputeSettings(
         Duration stopDeadline,
         List<String> extensions,
         PortRange ports,
-        boolean limitsMemory) {
+        boolean limitsMemory,
+        List<String> libraries) {
 
     public ComputeSettings {
         extensions = List.copyOf(extensions);
+        libraries = List.copyOf(libraries);
+    }
+
+    /** No database may preload a library. */
+    public ComputeSettings(
+            String listenHost,
+            String publicHost,
+            Profile spareProfile,
+            int mostConnections,
+            int startsAtOnce,
+            Duration prepareDeadline,
+            Duration startDeadline,
+            Duration configureDeadline,
+            Duration stopDeadline,
+            List<String> extensions,
+            PortRange ports,
+            boolean limitsMemory) {
+        this(
+                listenHost,
+                publicHost,
+                spareProfile,
+                mostConnections,
+                startsAtOnce,
+                prepareDeadline,
+                startDeadline,
+                configureDeadline,
+                stopDeadline,
+                extensions,
+                ports,
+                limitsMemory,
+                List.of());
     }
 
     /** With the memory limit. */
@@ -137,23 +170,27 @@ public record ComputeSettings(
 
     /** With the profiles of this configuration. */
     public ComputeSettings withProfiles(Config root) {
-        return with(mostConnections(root), startsAtOnce, extensions, ports, limitsMemory);
+        return with(mostConnections(root), startsAtOnce, extensions, ports, limitsMemory, libraries);
     }
 
     public ComputeSettings withStartsAtOnce(int starts) {
-        return with(mostConnections, starts, extensions, ports, limitsMemory);
+        return with(mostConnections, starts, extensions, ports, limitsMemory, libraries);
     }
 
     public ComputeSettings withPorts(PortRange range) {
-        return with(mostConnections, startsAtOnce, extensions, range, limitsMemory);
+        return with(mostConnections, startsAtOnce, extensions, range, limitsMemory, libraries);
     }
 
     public ComputeSettings withMemoryLimit(boolean on) {
-        return with(mostConnections, startsAtOnce, extensions, ports, on);
+        return with(mostConnections, startsAtOnce, extensions, ports, on, libraries);
     }
 
     public ComputeSettings withExtensions(List<String> names) {
-        return with(mostConnections, startsAtOnce, names, ports, limitsMemory);
+        return with(mostConnections, startsAtOnce, names, ports, limitsMemory, libraries);
+    }
+
+    public ComputeSettings withLibraries(List<String> names) {
+        return with(mostConnections, startsAtOnce, extensions, ports, limitsMemory, names);
     }
 
     private ComputeSettings with(
@@ -161,7 +198,8 @@ public record ComputeSettings(
             int newStartsAtOnce,
             List<String> newExtensions,
             PortRange newPorts,
-            boolean newLimitsMemory) {
+            boolean newLimitsMemory,
+            List<String> newLibraries) {
         return new ComputeSettings(
                 listenHost,
                 publicHost,
@@ -174,6 +212,7 @@ public record ComputeSettings(
                 stopDeadline,
                 newExtensions,
                 newPorts,
-                newLimitsMemory);
+                newLimitsMemory,
+                newLibraries);
     }
 }

@@ -1,9 +1,11 @@
 package io.spg99.compute.generation;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.compute.capacity.Urgency;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.storage.safekeeper.TimelineBase;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -28,6 +30,7 @@ import java.util.OptionalInt;
  * @param logical      whether the server has logical replication
  * @param limits       the limits with which the server starts; a message from an earlier release has none
  * @param locale       the text of a {@link io.spg99.storage.agent.ServerLocale}
+ * @param libraries    the sorted names of the database's {@code preload_libraries}
  */
 public record GenerationSpec(
         String databaseId,
@@ -45,10 +48,14 @@ public record GenerationSpec(
         Optional<String> tenant,
         boolean logical,
         WriteLimits limits,
-        Optional<String> locale) {
+        Optional<String> locale,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries) {
 
     /** The managed configuration with logical replication is another one, whose version is higher by this much. */
     private static final int LOGICAL_VERSIONS = 1000;
+
+    /** The version also has a digest of the preloaded libraries, as a multiple of this. */
+    private static final int LIBRARY_VERSIONS = 2 * LOGICAL_VERSIONS;
 
     /** As {@code wantedSince}, this marks the replacement of a lost writer, and puts it first in every queue. */
     public static final Instant FIRST = Instant.EPOCH;
@@ -59,6 +66,45 @@ public record GenerationSpec(
     public GenerationSpec {
         previous = previous < 1 || previous >= generation ? generation - 1 : previous;
         limits = Objects.requireNonNullElse(limits, WriteLimits.NONE);
+        libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
+    }
+
+    /** A released constructor, from before {@code libraries} was added. */
+    public GenerationSpec(
+            String databaseId,
+            String databaseName,
+            String roleName,
+            String image,
+            TimelineBase base,
+            int generation,
+            int configured,
+            Profile profile,
+            OptionalInt writer,
+            int failures,
+            Optional<Instant> wantedSince,
+            int previous,
+            Optional<String> tenant,
+            boolean logical,
+            WriteLimits limits,
+            Optional<String> locale) {
+        this(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                tenant,
+                logical,
+                limits,
+                locale,
+                List.of());
     }
 
     /** A released constructor, from before {@code locale} was added. */
@@ -223,12 +269,42 @@ public record GenerationSpec(
 
     /** Whether a writer that has reported this version of the managed configuration has logical replication. */
     public static boolean isLogical(int version) {
-        return version > LOGICAL_VERSIONS;
+        return version % LIBRARY_VERSIONS > LOGICAL_VERSIONS;
+    }
+
+    /** Whether such a writer has these libraries. If two lists share a digest, a change waits for the next start. */
+    public static boolean hasLibraries(int version, List<String> libraries) {
+        return version / LIBRARY_VERSIONS == digest(libraries);
+    }
+
+    private static int digest(List<String> libraries) {
+        return libraries.isEmpty() ? 0 : 1 + Math.floorMod(libraries.hashCode(), 1_000_003);
+    }
+
+    public GenerationSpec withLibraries(List<String> names) {
+        return new GenerationSpec(
+                databaseId,
+                databaseName,
+                roleName,
+                image,
+                base,
+                generation,
+                configured,
+                profile,
+                writer,
+                failures,
+                wantedSince,
+                previous,
+                tenant,
+                logical,
+                limits,
+                locale,
+                names);
     }
 
     /** The version of the managed configuration that this generation establishes. */
     int wantedVersion() {
-        return ManagedConfiguration.VERSION + (logical ? LOGICAL_VERSIONS : 0);
+        return ManagedConfiguration.VERSION + (logical ? LOGICAL_VERSIONS : 0) + digest(libraries) * LIBRARY_VERSIONS;
     }
 
     /** A candidate. */

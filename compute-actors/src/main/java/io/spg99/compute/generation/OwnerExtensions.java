@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.job.CronExtension;
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,11 +66,17 @@ final class OwnerExtensions {
             // else.
             Map.entry("address_standardizer", ""),
             Map.entry("address_standardizer_data_us", ""),
+            Map.entry("hypopg", "GRANT SELECT ON hypopg_list_indexes, hypopg_hidden_indexes TO PUBLIC;"),
+            Map.entry("pg_hint_plan", ""),
+            Map.entry("pgaudit", ""),
             Map.entry("postgis", ""),
             Map.entry("postgis_sfcgal", ""),
             Map.entry("postgis_tiger_geocoder", ""),
             Map.entry("postgis_topology", ""),
             Map.entry("vector", ""));
+
+    /** The operator must allow these. Each version of them ends with the resource of its name, which makes it safer. */
+    private static final List<String> ADAPTED = List.of("pg_repack", "timescaledb");
 
     private static final String ADDED = "-- Added by SPG99: the extension is the owner's.\n";
 
@@ -102,8 +109,13 @@ final class OwnerExtensions {
                 String text = Files.readString(control);
                 trust(control, text, TRUST);
                 if (!extension.getValue().isEmpty()) {
-                    addToScripts(directory, extension.getKey(), version(control, text), extension.getValue());
+                    addToScripts(directory, extension.getKey(), "--" + version(control, text), extension.getValue());
                 }
+            }
+        }
+        for (String name : ADAPTED) {
+            if (Files.exists(control(directory, name))) {
+                addToScripts(directory, name, "", ClassPathText.read(OwnerExtensions.class, name + ".sql"));
             }
         }
         forgetSettings(directory, more);
@@ -166,13 +178,14 @@ final class OwnerExtensions {
     }
 
     /** Whatever way CREATE EXTENSION or an update takes, it ends with one of these scripts. */
-    private static void addToScripts(Path directory, String name, String version, String statements)
-            throws IOException {
-        try (DirectoryStream<Path> scripts = Files.newDirectoryStream(directory, name + "--*" + version + ".sql")) {
+    private static void addToScripts(Path directory, String name, String ending, String statements) throws IOException {
+        try (DirectoryStream<Path> scripts = Files.newDirectoryStream(directory, name + "--*.sql")) {
             for (Path script : scripts) {
-                String text = Files.readString(script);
-                if (script.getFileName().toString().endsWith("--" + version + ".sql") && !text.contains(ADDED)) {
-                    replace(script, text + "\n" + ADDED + statements + "\n");
+                if (script.getFileName().toString().endsWith(ending + ".sql")) {
+                    String text = Files.readString(script);
+                    if (!text.contains(ADDED)) {
+                        replace(script, text + "\n" + ADDED + statements + "\n");
+                    }
                 }
             }
         }

@@ -59,19 +59,20 @@ public final class ReplicaServer {
         String name = writer.databaseId() + "-" + id;
         writer.tenant().ifPresent(tenant -> LogNames.put(name, tenant, writer.databaseName()));
         this.spec = new GenerationSpec(
-                name,
-                writer.databaseName(),
-                writer.roleName(),
-                writer.image(),
-                writer.base(),
-                writer.generation(),
-                writer.configured(),
-                writer.profile(),
-                OptionalInt.of(writer.generation()),
-                0,
-                Optional.empty(),
-                writer.previous(),
-                writer.tenant());
+                        name,
+                        writer.databaseName(),
+                        writer.roleName(),
+                        writer.image(),
+                        writer.base(),
+                        writer.generation(),
+                        writer.configured(),
+                        writer.profile(),
+                        OptionalInt.of(writer.generation()),
+                        0,
+                        Optional.empty(),
+                        writer.previous(),
+                        writer.tenant())
+                .withLibraries(writer.libraries());
         this.charge = node.memory()
                 .request(spec.profile().need(), Urgency.GROWTH, node.clock().instant());
     }

@@ -7,6 +7,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.TenantLog;
 import io.spg99.compute.slot.SlotLibrary;
 import io.spg99.storage.confinement.SocketLogin;
+import io.spg99.storage.postgres.ChosenLibraries;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.replication.ReplicationTarget;
@@ -32,7 +33,7 @@ record ServerConfiguration(
 
     /** Writes what all servers of a node, a base image and a profile have in common. */
     void write(Path pgdata, String image, Profile profile) throws IOException {
-        write(pgdata, image, postgresqlConf(profile, libraries.apply(image), List.of()));
+        write(pgdata, image, postgresqlConf(profile, libraries.apply(image), List.of(), List.of()));
     }
 
     private void write(Path pgdata, String image, String postgresqlConf) throws IOException {
@@ -46,13 +47,15 @@ record ServerConfiguration(
         PaceFile.create(pgdata, user);
     }
 
-    /** Like {@link #write(Path, String, Profile)}, for a server with logical replication. */
-    void writeLogical(Path pgdata, String image, Profile profile, PostgresBinaries programs) throws IOException {
-        write(
-                pgdata,
-                image,
-                postgresqlConf(profile, libraries.apply(image), List.of(SlotLibrary.NAME))
-                        + SlotLibrary.install(programs));
+    /** Like {@link #write(Path, String, Profile)}, with the logical replication and the libraries of one generation. */
+    void write(Path pgdata, GenerationSpec spec, PostgresBinaries programs) throws IOException {
+        ChosenLibraries.requireAllowed(spec.libraries(), settings.libraries());
+        String conf = postgresqlConf(
+                spec.profile(),
+                libraries.apply(spec.image()),
+                ChosenLibraries.entries(programs, spec.libraries()),
+                spec.logical() ? List.of(SlotLibrary.NAME) : List.of());
+        write(pgdata, spec.image(), spec.logical() ? conf + SlotLibrary.install(programs) : conf);
     }
 
     /** Writes who may connect to a generation, as whom, and with which limits. */
@@ -78,7 +81,7 @@ record ServerConfiguration(
         user.writePrivate(pgdata.resolve(name), content.getBytes(StandardCharsets.UTF_8));
     }
 
-    private String postgresqlConf(Profile profile, ServerLibraries own, List<String> further) {
+    private String postgresqlConf(Profile profile, ServerLibraries own, List<String> chosen, List<String> further) {
         String standbys = SafekeeperId.ALL.stream().map(SafekeeperId::value).collect(Collectors.joining(", "));
         return """
                 # Written by the agent for one generation. It sets the port and the directories at the start.
@@ -185,7 +188,7 @@ record ServerConfiguration(
                         profile.tempFileLimitMb() == 0 ? "-1" : profile.tempFileLimitMb() + "MB",
                         SafekeeperId.QUORUM,
                         standbys,
-                        quoteValue(Stream.concat(own.preloaded().stream(), further.stream())
+                        quoteValue(Stream.concat(own.preloadedWith(chosen).stream(), further.stream())
                                 .map(ServerConfiguration::quoteWord)
                                 .collect(Collectors.joining(", "))),
                         profile.maxWalSizeMb(),
@@ -241,7 +244,7 @@ record ServerConfiguration(
     }
 
     /** In quotes no word is a keyword (all, replication), and a quote is written twice. */
-    private static String quoteWord(String word) {
+    static String quoteWord(String word) {
         return '"' + word.replace("\"", "\"\"") + '"';
     }
 

@@ -71,6 +71,13 @@ record ServerLibraries(List<String> preloaded, MemoryLimit memory, LimitsLibrary
                 writeLimits);
     }
 
+    /** Later hooks run first. So with the chosen libraries right after the guard, none can bypass the platform's. */
+    List<String> preloadedWith(List<String> chosen) {
+        List<String> all = new ArrayList<>(preloaded);
+        all.addAll(Math.min(1, all.size()), chosen);
+        return all;
+    }
+
     /** Returns a copy of a server's environment with what the libraries need. Blocks. */
     Map<String, String> addTo(Map<String, String> environment, Path pgdata) throws IOException {
         return writeLimits.addTo(memory.addTo(environment, pgdata), pgdata);

@@ -80,18 +80,17 @@ final class ServerProvisioner implements AutoCloseable {
         FileTree.makeOpen(run.database(spec));
         // A candidate cannot be held, because the guard promotes a held server as soon as it has replayed its WAL.
         boolean held = launcher.guarded() && !spec.prepareOnly();
-        // The spare server has allocated its shared memory already, so it fits one profile and one wal_level only.
-        Optional<PostgresProcess> server =
-                held && spec.profile().equals(spareProfile) && !spec.logical() && run.spareHasSocketDirectory(spec)
-                        ? spares.take(spec.image(), programs, pgdata)
-                        : Optional.empty();
+        // The spare server has allocated its shared memory already, so it fits one profile and one wal_level only,
+        // and it can load no further library.
+        boolean fits = spec.profile().equals(spareProfile)
+                && !spec.logical()
+                && spec.libraries().isEmpty();
+        Optional<PostgresProcess> server = held && fits && run.spareHasSocketDirectory(spec)
+                ? spares.take(spec.image(), programs, pgdata)
+                : Optional.empty();
         if (server.isEmpty()) {
             images.layOut(spec.image(), pgdata);
-            if (spec.logical()) {
-                configuration.writeLogical(pgdata, spec.image(), spec.profile(), programs);
-            } else {
-                configuration.write(pgdata, spec.image(), spec.profile());
-            }
+            configuration.write(pgdata, spec, programs);
         }
         try {
             configuration.writeAccess(spec, pgdata);

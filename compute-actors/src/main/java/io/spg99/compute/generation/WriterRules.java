@@ -6,6 +6,7 @@ import io.spg99.compute.image.StartFiles;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.OwnerRules;
 import io.spg99.storage.confinement.SocketLogin;
+import io.spg99.storage.postgres.ChosenLibraries;
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresMajor;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -37,16 +39,30 @@ public final class WriterRules implements OwnerRules {
 
     @Override
     public void prepareBuild(String image) throws IOException {
+        programs(image);
+    }
+
+    private PostgresBinaries programs(String image) throws IOException {
         // On a node without the compute role, nothing else marks the extensions that owners may create.
-        new ServerPrograms(standard, images, config.getStringList("spg99.compute.extensions")).of(image);
+        return new ServerPrograms(standard, images, config.getStringList("spg99.compute.extensions")).of(image);
+    }
+
+    @Override
+    public void requireAllowed(List<String> chosen) throws IOException {
+        ChosenLibraries.requireAllowed(chosen, config.getStringList("spg99.compute.preload-libraries"));
     }
 
     @Override
     public OwnerRules.Server open(String name, String image, String profile) throws IOException {
-        prepareBuild(image);
+        return open(name, image, profile, List.of());
+    }
+
+    @Override
+    public OwnerRules.Server open(String name, String image, String profile, List<String> chosen) throws IOException {
         return new Limited(
                 name,
                 image,
+                ChosenLibraries.entries(programs(image), chosen),
                 Profile.named(profile, config),
                 MemoryLimit.install(
                         config.getBoolean("spg99.compute.limit-memory"), ImageKeys.majorOf(image), libraries));
@@ -56,12 +72,14 @@ public final class WriterRules implements OwnerRules {
 
         private final String name;
         private final String image;
+        private final List<String> chosen;
         private final Profile profile;
         private final MemoryLimit memory;
 
-        Limited(String name, String image, Profile profile, MemoryLimit memory) {
+        Limited(String name, String image, List<String> chosen, Profile profile, MemoryLimit memory) {
             this.name = name;
             this.image = image;
+            this.chosen = chosen;
             this.profile = profile;
             this.memory = memory;
         }
@@ -69,13 +87,15 @@ public final class WriterRules implements OwnerRules {
         @Override
         public String settings() throws IOException {
             PostgresMajor major = ImageKeys.majorOf(image);
-            String preloaded = Stream.of(
+            Stream<String> own = Stream.of(
                             NativeLibrary.install(SocketLogin.LIBRARY, major, libraries),
                             NativeLibrary.install(OwnerLibrary.NAME, major, libraries),
                             NativeLibrary.install("spg99_lz4", major, libraries),
                             memory.library())
                     .flatMap(Optional::stream)
-                    .map(ServerConfiguration::listItem)
+                    .map(Path::toString);
+            String preloaded = Stream.concat(chosen.stream(), own)
+                    .map(ServerConfiguration::quoteWord)
                     .collect(Collectors.joining(", "));
             return OwnerLibrary.settings(image)
                     + """
@@ -109,6 +129,7 @@ public final class WriterRules implements OwnerRules {
             groups.ifPresent(all -> all.limit(name, profile, postmaster));
             try (Connection agent = AgentSession.open(socket)) {
                 ManagedConfiguration.apply(agent, database, role, locale);
+                LibraryParameters.grant(agent, chosen);
             }
         }
 

@@ -18,7 +18,7 @@ public final class SlotLibrary {
     public static final int WAL_SENDERS = 26;
 
     /** PostgreSQL loads one file only once, under however many names it finds it. */
-    private static final List<String> NAMES = List.of(NAME, "pgoutput", "test_decoding");
+    private static final List<String> NAMES = List.of(NAME, "pgoutput", "test_decoding", "wal2json");
 
     private SlotLibrary() {}
 

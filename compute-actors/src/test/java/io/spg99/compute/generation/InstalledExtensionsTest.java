@@ -14,6 +14,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -40,6 +41,10 @@ class InstalledExtensionsTest {
                     extensions.resolve(name + "--1.sql"),
                     "CREATE FUNCTION %s_says() RETURNS text LANGUAGE sql AS $$SELECT 'yes'$$;".formatted(name));
         }
+        Files.writeString(home.resolve("share/postgresql/extension/chosen--1.sql"), """
+                CREATE TABLE chosen_rules (id serial); CREATE TABLE chosen_internals ();
+                SELECT pg_extension_config_dump('chosen_rules', '');
+                SELECT pg_extension_config_dump('chosen_rules_id_seq', '');""", StandardOpenOption.APPEND);
         database.binaries = open();
     }
 
@@ -60,6 +65,16 @@ class InstalledExtensionsTest {
             run(owner, "CREATE EXTENSION vector; CREATE EXTENSION chosen");
             assertEquals("yes yes", ask(owner, "SELECT vector_says() || ' ' || chosen_says()"));
             assertThrows(SQLException.class, () -> run(owner, "CREATE EXTENSION other"));
+
+            // These are the statements of a dump and of a restore.
+            run(owner, "INSERT INTO chosen_rules DEFAULT VALUES; SELECT setval('chosen_rules_id_seq', 7)");
+            assertEquals("1 7", ask(owner, "SELECT id || ' ' || last_value FROM chosen_rules, chosen_rules_id_seq"));
+            assertEquals(
+                    "t",
+                    ask(
+                            owner,
+                            "SELECT relacl = initprivs FROM pg_class JOIN pg_init_privs ON objoid = oid WHERE relname = 'chosen_rules'"));
+            assertThrows(SQLException.class, () -> run(owner, "TABLE chosen_internals"));
         }
         assertTrue(generation.stop().orderly());
     }

@@ -57,6 +57,7 @@ final class TestDatabase {
     ComputeSettings settings = ComputeSettings.defaults();
     Profile profile = Profile.L1;
     boolean logical;
+    List<String> libraries = List.of();
     Optional<String> locale = Optional.empty();
     /** Version of the managed configuration that the next generation is told of. */
     int known;
@@ -138,7 +139,8 @@ final class TestDatabase {
                     Optional.empty(),
                     logical,
                     WriteLimits.NONE,
-                    locale);
+                    locale,
+                    libraries);
             this.actor = kit.spawn(ComputeGeneration.create(spec, node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(new Recovery(history, end, List.of())));
         }

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.operation.OperationServices;
 import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.settings.LibraryNames;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -86,7 +87,10 @@ public final class HttpApi {
                 KeptLimit.from(config),
                 settings.requestTimeout(),
                 new Gateways(sql.system(), services.nodes()),
-                new PostgresVersions(settings.defaultVersion(), services.nodes()::builds)));
+                new PostgresVersions(
+                        settings.defaultVersion(),
+                        services.nodes()::builds,
+                        config.getStringList(LibraryNames.ALLOWED))));
     }
 
     /** Those that {@code openapi.json} describes. */

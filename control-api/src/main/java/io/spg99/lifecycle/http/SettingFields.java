@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.http;
 
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.LibraryNames;
 import io.spg99.settings.ValueType;
 import java.time.Instant;
 import java.util.EnumMap;
@@ -35,6 +36,10 @@ final class SettingFields {
             case ValueType.Flag flag -> body.bool(field).map(String::valueOf);
             case ValueType.Choice choice -> body.word(field, type::parse, choice.words());
             case ValueType.Addresses addresses -> AddressesField.read(body).map(ValueType.Addresses::format);
+            case LibraryNames names ->
+                (body.tree().path(field).isArray() ? body.list(field).flatMap(names::join) : body.text(field))
+                        .map(text ->
+                                names.parse(text).orElseThrow(() -> ApiError.field(field, "must be " + names.rule())));
             case ValueType.Expiry expiry ->
                 body.shown(field)
                         .filter(ValueType.NEVER::equals)

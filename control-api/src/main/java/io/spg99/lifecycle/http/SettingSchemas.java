@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.settings.ByteLimit;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.LibraryNames;
 import io.spg99.settings.Rule;
 import io.spg99.settings.ValueType;
 import java.util.List;
@@ -41,6 +42,10 @@ final class SettingSchemas {
             case ValueType.Addresses addresses -> {
                 schema.putObject("items").put("type", "string");
                 yield schema.put("type", "array").put("maxItems", AddressesField.MAX_RANGES);
+            }
+            case LibraryNames names -> {
+                schema.putObject("items").put("type", "string");
+                yield schema.put("type", "array");
             }
             case ByteLimit limit ->
                 request ? schema : schema.put("type", "integer").put("format", "int64");

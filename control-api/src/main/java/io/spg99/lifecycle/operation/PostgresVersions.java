@@ -11,8 +11,10 @@ import java.util.function.Supplier;
  * What the platform offers to new databases.
  *
  * @param installed asks the nodes
+ * @param libraries those that a database may preload
  */
-public record PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage<InstalledBuilds>> installed) {
+public record PostgresVersions(
+        PostgresMajor byDefault, Supplier<CompletionStage<InstalledBuilds>> installed, List<String> libraries) {
 
     public static final String SETTING = "spg99.lifecycle.default-postgres-version";
 
@@ -21,6 +23,11 @@ public record PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage
 
     static final PostgresVersions ONLY_BUNDLED = new PostgresVersions(
             PostgresMajor.BUNDLED, () -> CompletableFuture.completedStage(new InstalledBuilds(List.of())));
+
+    /** No database may preload a library. */
+    public PostgresVersions(PostgresMajor byDefault, Supplier<CompletionStage<InstalledBuilds>> installed) {
+        this(byDefault, installed, List.of());
+    }
 
     /** @throws IllegalArgumentException if the operator's default is no known version */
     public static PostgresMajor defaultIn(Config config) {

@@ -17,6 +17,7 @@ import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.LibraryNames;
 import io.spg99.settings.Rule.Guard;
 import io.spg99.settings.Rule.Trait;
 import io.spg99.settings.ValueType;
@@ -74,6 +75,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
             Map<DatabaseSetting, String> named, Function<DatabaseSetting, String> unnamed) {
         named.forEach((setting, value) -> {
             requireMayRaise(setting, unnamed.apply(setting), value);
+            requireAllowedLibraries(setting, unnamed.apply(setting), value);
             setting.guardAtCreation(value).ifPresent(guard -> require(guard, setting.field()));
         });
         Map<DatabaseSetting, String> all = new EnumMap<>(DatabaseSetting.class);
@@ -99,6 +101,7 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
             requireMayRaise(setting, before, value);
             setting.guard(before, value).ifPresent(guard -> require(guard, "this change of " + setting.field()));
             requireMayWiden(setting, before, value);
+            requireAllowedLibraries(setting, before, value);
         });
         return requireFormats(named, setting -> StoredSettings.value(setting, view, addresses))
                 .thenApply(done -> sized);
@@ -109,6 +112,20 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
                 setting.type() instanceof ValueType.Addresses && ranges(before).allowsAllOf(ranges(after));
         if (!narrows) {
             setting.accessGuard(before, after).ifPresent(guard -> require(guard, "this change of " + setting.field()));
+        }
+    }
+
+    /** Only added names are checked, so a library that the operator has withdrawn blocks no other change. */
+    private void requireAllowedLibraries(DatabaseSetting setting, String before, String after) {
+        if (setting.type() instanceof LibraryNames) {
+            LibraryNames.names(after).stream()
+                    .filter(name -> !LibraryNames.names(before).contains(name))
+                    .flatMap(name ->
+                            LibraryNames.obstacle(name, services.versions().libraries()).stream())
+                    .findFirst()
+                    .ifPresent(obstacle -> {
+                        throw Refused.badField(setting.field(), obstacle);
+                    });
         }
     }
 

@@ -6,7 +6,6 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.settings.DatabaseSetting;
-import io.spg99.settings.ValueType;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +57,9 @@ public final class UncheckedSteps {
 
     private String parse(DatabaseSetting setting, Object value) {
         String text = value instanceof List<?> list
-                ? ValueType.Addresses.format(list.stream().map(String::valueOf).toList())
+                ? setting.type()
+                        .join(list.stream().map(String::valueOf).toList())
+                        .orElseGet(list::toString)
                 : value.toString();
         return DatabaseSetting.isReset(text)
                 ? services.initialValue().apply(setting)

@@ -40,6 +40,7 @@ class AccessSettingsTest {
         return switch (setting) {
             case ALLOWED_ADDRESSES -> Optional.of(new Widening("[\"10.0.0.0/8\"]", "[\"any\"]"));
             case SHARED_ROLES, LOGICAL_REPLICATION, SQL_MANAGED -> Optional.of(new Widening("false", "true"));
+            case PRELOAD_LIBRARIES -> Optional.of(new Widening("[]", "[\"auto_explain\"]"));
             // These decide what the clients that have access can use.
             case SIZE, MIN_PROFILE, MAX_PROFILE, AUTOSCALE, IDLE_TIMEOUT, MAX_STORAGE_BYTES, MAX_WAL_RATE ->
                 Optional.empty();
@@ -114,7 +115,12 @@ class AccessSettingsTest {
 
         assertAccepted(API.send("PATCH", path, wide));
         assertAccepted(weak.send("PATCH", path, wide));
-        assertAccepted(weak.send("PATCH", path, narrow));
+        if (setting == DatabaseSetting.PRELOAD_LIBRARIES) {
+            // Removing a library can end an audit.
+            assertRefused(weak.send("PATCH", path, narrow));
+        } else {
+            assertAccepted(weak.send("PATCH", path, narrow));
+        }
     }
 
     @ParameterizedTest

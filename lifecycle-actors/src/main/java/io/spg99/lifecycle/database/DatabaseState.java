@@ -270,6 +270,13 @@ public sealed interface DatabaseState extends LifecycleMessage {
             return scaling().chosen().orElse(spec.size());
         }
 
+        /** Only a new server can turn logical replication on or off, or load other libraries. */
+        public boolean needsOtherServer() {
+            Tunables wanted = spec.tunables();
+            return wanted.readers().logicalReplication() != GenerationSpec.isLogical(configured)
+                    || !GenerationSpec.hasLibraries(configured, wanted.libraries());
+        }
+
         /** Larger than that of any generation before, candidates included. */
         public int nextGeneration() {
             return Math.max(generation, scaling().candidate()) + 1;

@@ -2,7 +2,10 @@ package io.spg99.lifecycle.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.LibraryNames;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -180,5 +183,10 @@ public record Tunables(
                 poolMode,
                 minProfile != maxProfile,
                 minProfile != maxProfile);
+    }
+
+    /** Returns the names in the setting {@code preload_libraries}. */
+    public List<String> libraries() {
+        return LibraryNames.names(DatabaseSetting.PRELOAD_LIBRARIES.valueIn(more));
     }
 }

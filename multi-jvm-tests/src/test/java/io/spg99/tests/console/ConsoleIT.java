@@ -142,6 +142,14 @@ class ConsoleIT {
         browser.see(".happenings .change", "Maximum size: L3");
         browser.see(".happenings .change", "Maximum size: L1 (0.5 CPU, 512 MiB) → L3 (2 CPU, 2 GiB)");
 
+        browser.write("input[name=preload_libraries]", "pg_cron,auto_explain");
+        browser.click("button", "Save");
+        browser.see(".happenings .change", "Preload libraries: none → auto_explain");
+        // Clearing a field fires no event, but this Backspace does.
+        browser.write("input[name=preload_libraries]", "x\uE003");
+        browser.click("button", "Save");
+        browser.see(".happenings .change", "Preload libraries: auto_explain → none");
+
         browser.write("input[name=history_retention]", "1M");
         browser.click("button", "Save");
         browser.see(".message", "1M can mean months or minutes");

@@ -3,6 +3,7 @@ package io.spg99.storage.agent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -14,6 +15,14 @@ public interface OwnerRules {
 
     /** @param name unique among the servers of this node */
     Server open(String name, String image, String profile) throws IOException;
+
+    /** The same for a server that also loads the database's {@code preload_libraries}. */
+    default Server open(String name, String image, String profile, List<String> libraries) throws IOException {
+        return open(name, image, profile);
+    }
+
+    /** @throws IOException if the operator does not allow one of these libraries */
+    default void requireAllowed(List<String> libraries) throws IOException {}
 
     /** Adds to the build of this image what a writer finds there, such as the owner's rights on extensions. */
     default void prepareBuild(String image) throws IOException {}

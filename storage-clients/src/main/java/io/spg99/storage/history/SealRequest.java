@@ -1,5 +1,6 @@
 package io.spg99.storage.history;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
@@ -20,6 +21,7 @@ import java.util.Optional;
  * @param prepare present for a masked or schema-only branch
  * @param passwords those that the roles get: for a reset the ones that were set in the database, and those of shared roles
  * @param shared for a branch with passwords; empty if its parent can share no roles, and from an earlier release
+ * @param libraries the database's {@code preload_libraries}, if the seal runs the tenant's code
  */
 public record SealRequest(
         TimelineId timeline,
@@ -32,7 +34,8 @@ public record SealRequest(
         Optional<String> build,
         Optional<Prepare> prepare,
         List<RoleLogin> passwords,
-        Optional<SharedLogins> shared) {
+        Optional<SharedLogins> shared,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries) {
 
     /** With the longest verifiers and scripts, this many fit into a message between nodes. */
     public static final int MOST_PASSWORDS = 200;
@@ -41,6 +44,23 @@ public record SealRequest(
         // An earlier release sends no list.
         passwords = List.copyOf(Objects.requireNonNullElse(passwords, List.of()));
         shared = Objects.requireNonNullElse(shared, Optional.empty());
+        libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
+    }
+
+    /** The seal preloads no library of the database. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build,
+            Optional<Prepare> prepare,
+            List<RoleLogin> passwords,
+            Optional<SharedLogins> shared) {
+        this(timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared, List.of());
     }
 
     /** The seal treats shared roles like any others. */
@@ -104,7 +124,17 @@ public record SealRequest(
     }
 
     public SealRequest withPasswords(List<RoleLogin> kept) {
-        return new SealRequest(timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared);
+        return new SealRequest(
+                timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared, libraries);
+    }
+
+    /** Any other seal runs none of the tenant's code, so a missing library never keeps it from restoring a database. */
+    public SealRequest withLibraries(List<String> names) {
+        return build.isEmpty() && prepare.isEmpty()
+                ? this
+                : new SealRequest(
+                        timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared,
+                        names);
     }
 
     public SealRequest withShared(SharedLogins logins) {
@@ -119,7 +149,8 @@ public record SealRequest(
                 build,
                 prepare,
                 passwords,
-                Optional.of(logins));
+                Optional.of(logins),
+                libraries);
     }
 
     /**

@@ -146,7 +146,7 @@ final class MajorUpgrade {
                         return pgdata;
                     });
             times.ended("catalogs");
-            program.run(old.manifest().files().size(), statements.limit());
+            program.run(old.manifest().files().size(), timeline.request().libraries(), statements.limit());
             times.ended("pg_upgrade");
             Optional<String> changed = files.findChanged(pgdata);
             if (changed.isPresent()) {
@@ -183,7 +183,7 @@ final class MajorUpgrade {
                     replay.takeWal(wal, base.history(), base.end()),
                     sockets,
                     statements.limit(),
-                    PgUpgrade.libraries(builds.to()),
+                    PgUpgrade.libraries(builds.to(), timeline.request().libraries()),
                     Optional.empty());
             times.ended("start");
             boolean icuChanges = !builds.from().build().equals(builds.to().build());

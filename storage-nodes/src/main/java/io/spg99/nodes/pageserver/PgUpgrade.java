@@ -6,6 +6,7 @@ import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.confinement.SocketLogin;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.postgres.ChosenLibraries;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
@@ -85,11 +86,12 @@ final class PgUpgrade implements AutoCloseable {
         return newData;
     }
 
-    /** Returns the libraries that keep a tenant's code within its rights. */
-    static List<Path> libraries(PostgresBinaries build) throws IOException {
-        List<Path> libraries = new ArrayList<>();
+    /** Returns the database's own libraries, and those that keep a tenant's code within its rights. */
+    static List<String> libraries(PostgresBinaries build, List<String> chosen) throws IOException {
+        List<String> libraries = new ArrayList<>(ChosenLibraries.entries(build, chosen));
         for (String name : List.of("spg99_owner", "spg99_upgrade")) {
             libraries.add(build.platformLibrary(name)
+                    .map(Path::toString)
                     .orElseThrow(() -> new SealRefusedException(
                             "an upgrade needs the library " + name
                                     + ", which was not built: install a C compiler and build again",
@@ -102,11 +104,12 @@ final class PgUpgrade implements AutoCloseable {
      * The caller has created both data directories.
      *
      * @param relations how many the database has
+     * @param chosen the database's {@code preload_libraries}
      * @throws SealRefusedException if pg_upgrade fails. It reads only local files, so a repetition would fail too
      */
-    void run(int relations, Duration deadline) throws IOException {
-        configure(oldData, builds.from(), relations);
-        configure(newData, builds.to(), relations);
+    void run(int relations, List<String> chosen, Duration deadline) throws IOException {
+        configure(oldData, builds.from(), relations, chosen);
+        configure(newData, builds.to(), relations, chosen);
         List<String> command = replayer.settings()
                 .confinement()
                 .apply(
@@ -124,7 +127,7 @@ final class PgUpgrade implements AutoCloseable {
         }
     }
 
-    private void configure(Path pgdata, PostgresBinaries build, int relations) throws IOException {
+    private void configure(Path pgdata, PostgresBinaries build, int relations, List<String> chosen) throws IOException {
         OsUser user = replayer.user();
         put(
                 pgdata.resolve("postgresql.conf"),
@@ -147,7 +150,7 @@ final class PgUpgrade implements AutoCloseable {
                 log_min_error_statement = panic
                 log_error_verbosity = terse
                 lc_messages = 'C'
-                """.formatted(Promotion.preloaded(build, libraries(build)), 512 + relations / 8)
+                """.formatted(Promotion.preloaded(build, libraries(build, chosen)), 512 + relations / 8)
                         + build.major().settings());
         // The clients have the servers' system user, so only the socket's secret tells them from other servers.
         put(pgdata.resolve("pg_hba.conf"), "local all " + AgentSession.SUPERUSER + " trust\n");

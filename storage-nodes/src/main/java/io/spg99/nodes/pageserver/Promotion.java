@@ -47,7 +47,7 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
             PgWalDirectory wal,
             Path sockets,
             Duration deadline,
-            List<Path> libraries,
+            List<String> libraries,
             Optional<PreparationRun> preparation)
             throws IOException {
         String settings = """
@@ -63,7 +63,7 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
                 bgwriter_lru_maxpages = 4000
                 wal_init_zero = off
                 log_min_error_statement = panic
-                """.formatted(listItem(sockets), preloaded(replay.programs(), libraries));
+                """.formatted(listItem(sockets.toString()), preloaded(replay.programs(), libraries));
         String roles = AgentSession.SUPERUSER;
         Map<String, String> environment = replay.files().environment();
         if (preparation.isPresent()) {
@@ -92,14 +92,14 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
     }
 
     /** Returns the value of {@code shared_preload_libraries} for a private server, without the quotes around it. */
-    static String preloaded(PostgresBinaries build, List<Path> libraries) throws IOException {
-        return Stream.concat(SocketLogin.library(build).stream(), libraries.stream())
+    static String preloaded(PostgresBinaries build, List<String> libraries) throws IOException {
+        return Stream.concat(libraries.stream(), SocketLogin.library(build).map(Path::toString).stream())
                 .map(Promotion::listItem)
                 .collect(Collectors.joining(", "));
     }
 
-    private static String listItem(Path path) {
-        return '"' + path.toString().replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\"") + '"';
+    private static String listItem(String path) {
+        return '"' + path.replace("\\", "\\\\").replace("'", "''").replace("\"", "\"\"") + '"';
     }
 
     Path socket() {

@@ -8,6 +8,7 @@ import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.ChosenLibraries;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PgControl;
 import io.spg99.storage.postgres.PgWalDirectory;
@@ -31,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -89,7 +91,14 @@ record SealReplay(
             if (request.build().isPresent()) {
                 upgrade = MajorUpgrade.ifNeeded(replayer, timeline(), newImage, deadline(), times);
             }
-        } catch (MissingBuildException e) {
+            if (!request.libraries().isEmpty()) {
+                preparer.rules().requireAllowed(request.libraries());
+                ChosenLibraries.entries(replayer.programs(newImage), request.libraries());
+                if (upgrade.isPresent()) {
+                    ChosenLibraries.entries(replayer.programs(request.image()), request.libraries());
+                }
+            }
+        } catch (MissingBuildException | ChosenLibraries.Unavailable e) {
             throw new SealRefusedException(String.valueOf(e.getMessage()), false);
         }
         if (upgrade.isEmpty()) {
@@ -173,11 +182,13 @@ record SealReplay(
     }
 
     /** A move runs the functions in the tenant's indexes, so they get the same limits as in a writer. */
-    private List<Path> libraries(Replay replay) throws IOException {
+    private List<String> libraries(Replay replay) throws IOException {
         if (request.build().isEmpty()) {
             return List.of();
         }
-        return replay.programs().platformLibrary("spg99_owner").stream().toList();
+        List<String> all = new ArrayList<>(ChosenLibraries.entries(replay.programs(), request.libraries()));
+        replay.programs().platformLibrary("spg99_owner").map(Path::toString).ifPresent(all::add);
+        return all;
     }
 
     private long storeLogins(SealStatements.Kept kept) throws IOException {

@@ -103,7 +103,10 @@ class MajorUpgradeTest {
             dump = dump(source);
             owners = ask(agent, OWNERS);
             upgradable = position(agent);
-            run(tenant, "CREATE OR REPLACE FUNCTION definer() RETURNS int IMMUTABLE RETURN 1 / 0");
+            // This divides by zero in a server that has loaded auto_explain.
+            run(tenant, """
+                    CREATE OR REPLACE FUNCTION definer() RETURNS int IMMUTABLE
+                    RETURN 1 / (current_setting('auto_explain.log_min_duration')::int + 1)""");
             withFailingFunction = position(agent);
             run(
                     tenant,
@@ -227,7 +230,8 @@ class MajorUpgradeTest {
         TimelineBase restored = seal(
                         request(source.image, source.base, upgradable, Optional.empty()), timelines.objects)
                 .base();
-        SealRequest request = request(source.image, restored, restored.end(), Optional.of(build));
+        SealRequest request = request(source.image, restored, restored.end(), Optional.of(build))
+                .withLibraries(List.of("auto_explain"));
         AtomicLong read = new AtomicLong();
 
         Sealed sealed = seal(request, countingSourceReads(read));
@@ -296,8 +300,11 @@ class MajorUpgradeTest {
     @Test
     void aFailureOfPgUpgradeNamesItsObject_andLeavesNothing() throws IOException {
         assertRefused(
-                upgrade(source, withFailingFunction, build),
+                upgrade(source, withFailingFunction, build).withLibraries(List.of("auto_explain")),
                 "pg_upgrade has failed at INDEX computed_n: division by zero");
+        assertRefused(
+                upgrade(source, upgradable, build).withLibraries(List.of("pgaudit")),
+                "the library pgaudit is not installed for PostgreSQL 18");
     }
 
     @Test

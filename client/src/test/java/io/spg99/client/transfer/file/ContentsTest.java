@@ -117,7 +117,7 @@ class ContentsTest {
                 "locale de_DE",
                 "--locale de-DE",
                 "tablespaces: quick, slow.",
-                "blocker (extension): These extensions do not work here: timescaledb.",
+                "blocker (extension): An import cannot copy these extensions: timescaledb.",
                 "blocker (object): Only a superuser can create these objects: function public.fast.",
                 "blocker (role): The file gives SUPERUSER to these roles, and no role can have that: boss.",
                 "locale: sv_SE.",

@@ -16,6 +16,7 @@ import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -27,7 +28,8 @@ import org.apache.pekko.actor.typed.Behavior;
  */
 public final class Computes {
 
-    private record Child(int generation, ActorRef<GenerationCommand> ref) {}
+    /** @param libraries those that it was started with; empty if an earlier incarnation has started it */
+    private record Child(int generation, ActorRef<GenerationCommand> ref, Optional<List<String>> libraries) {}
 
     private final DatabaseContext actor;
     private final ChildSpawner spawner;
@@ -64,19 +66,20 @@ public final class Computes {
     public GenerationSpec describeWriter(Existing database) {
         DatabaseSpec spec = database.spec();
         return new GenerationSpec(
-                actor.id(),
-                spec.name(),
-                spec.roleName(),
-                database.made().image(),
-                database.made().timeline(),
-                database.generation(),
-                database.configured(),
-                actor.services().profiles().apply(database.runningProfile()),
-                OptionalInt.empty(),
-                0,
-                Optional.empty(),
-                0,
-                Optional.of(spec.tenant()));
+                        actor.id(),
+                        spec.name(),
+                        spec.roleName(),
+                        database.made().image(),
+                        database.made().timeline(),
+                        database.generation(),
+                        database.configured(),
+                        actor.services().profiles().apply(database.runningProfile()),
+                        OptionalInt.empty(),
+                        0,
+                        Optional.empty(),
+                        0,
+                        Optional.of(spec.tenant()))
+                .withLibraries(writer.flatMap(Child::libraries).orElseGet(spec.tunables()::libraries));
     }
 
     public boolean hasWriter() {
@@ -202,7 +205,7 @@ public final class Computes {
         candidate = actor.services()
                 .relocation()
                 .adopt(actor.id(), generation, events)
-                .map(behavior -> spawn(generation, behavior));
+                .map(behavior -> spawn(generation, behavior, Optional.empty()));
         return candidate.isPresent();
     }
 
@@ -253,16 +256,18 @@ public final class Computes {
                 Optional.of(spec.tenant()),
                 spec.tunables().readers().logicalReplication(),
                 writeLimits(spec.tunables().limits()),
-                IcuLocale.of(spec));
+                IcuLocale.of(spec),
+                spec.tunables().libraries());
         // Safekeepers and Pageservers know only the timeline. This line tells an operator whose it is.
         actor.log().info("generation={} starts on timeline={}", generation, spec.timelineId());
-        return spawn(generation, actor.services().generation().apply(start, events));
+        return spawn(generation, actor.services().generation().apply(start, events), Optional.of(start.libraries()));
     }
 
-    private Child spawn(int generation, Behavior<GenerationCommand> behavior) {
+    private Child spawn(int generation, Behavior<GenerationCommand> behavior, Optional<List<String>> libraries) {
         return new Child(
                 generation,
-                spawner.spawn("generation-" + generation, behavior, dead -> new GenerationTerminated(generation)));
+                spawner.spawn("generation-" + generation, behavior, dead -> new GenerationTerminated(generation)),
+                libraries);
     }
 
     private static WriteLimits writeLimits(Limits limits) {

@@ -2,7 +2,6 @@ package io.spg99.lifecycle.database.scaling;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.Recovery;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.pool.FreezeEvent;
@@ -148,6 +147,9 @@ public final class Handoff {
     /** The candidate was started with logical replication. */
     private boolean logical;
 
+    /** The libraries that the candidate was started with. */
+    private List<String> libraries = List.of();
+
     private Departure departure = Departure.NONE;
 
     /** A scheduled job that the writer is running or claiming. */
@@ -217,7 +219,7 @@ public final class Handoff {
             case STEADY ->
                 database.lifecycle() == Lifecycle.READY
                                 && (database.chosenProfile() != database.runningProfile()
-                                        || hasOtherWalLevel(database)
+                                        || database.needsOtherServer()
                                         || move.isFor(database.generation()))
                                 && !waiting
                         ? begin(database)
@@ -230,15 +232,9 @@ public final class Handoff {
                         new DrainStarted(actor.now()));
             case SWITCHING -> complete();
             case COOLDOWN ->
-                move.isFor(database.generation()) || hasOtherWalLevel(database) ? endCooldown() : Step.NOTHING;
+                move.isFor(database.generation()) || database.needsOtherServer() ? endCooldown() : Step.NOTHING;
             case DRAINING, STOPPING_OLD, STARTING_NEW, FAILED -> Step.NOTHING;
         };
-    }
-
-    /** Only a new server can turn logical replication on or off. */
-    private static boolean hasOtherWalLevel(Existing database) {
-        return database.spec().tunables().readers().logicalReplication()
-                != GenerationSpec.isLogical(database.configured());
     }
 
     private Step begin(Existing database) {
@@ -247,10 +243,11 @@ public final class Handoff {
         mark = actor.now();
         int generation = database.nextGeneration();
         logical = database.spec().tunables().readers().logicalReplication();
+        libraries = database.spec().tunables().libraries();
         forMove = move.isFor(database.generation());
         return Step.go(
                 database.chosenProfile() == database.runningProfile()
-                        ? (forMove ? "the database moves to another node" : "logical_replication has changed")
+                        ? (forMove ? "the database moves to another node" : "a setting of the server has changed")
                         : database.runningProfile() + " to " + database.chosenProfile() + ": "
                                 + database.scaling().choice().orElse(""),
                 state -> {
@@ -265,6 +262,9 @@ public final class Handoff {
     private Step reconsider(Existing database) {
         if (logical != database.spec().tunables().readers().logicalReplication()) {
             return abandon("logical_replication has changed", Duration.ZERO);
+        }
+        if (!libraries.equals(database.spec().tunables().libraries())) {
+            return abandon("preload_libraries has changed", Duration.ZERO);
         }
         Optional<io.spg99.lifecycle.model.Profile> preparing =
                 database.scaling().preparing();
@@ -628,7 +628,7 @@ public final class Handoff {
         return Step.go(
                 "the Gateways were given the new writer",
                 state -> actor.timers()
-                        .start(HandoffTimer.COOLDOWN, hasOtherWalLevel(state) ? Duration.ZERO : timings.cooldown()),
+                        .start(HandoffTimer.COOLDOWN, state.needsOtherServer() ? Duration.ZERO : timings.cooldown()),
                 new HandoffCompleted(actor.now()));
     }
 

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database.status;
 
-import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -130,8 +129,7 @@ final class StateOperations {
                 .filter(profile -> profile != database.runningProfile())
                 .map(Profile::name);
         boolean logical = database.spec().tunables().readers().logicalReplication();
-        Kind sameSize =
-                logical == GenerationSpec.isLogical(database.configured()) ? Kind.NODE_MOVE : Kind.RECONFIGURATION;
+        Kind sameSize = database.needsOtherServer() ? Kind.RECONFIGURATION : Kind.NODE_MOVE;
         String progress = switch (database.scaleState()) {
             case PREPARING ->
                 "preparing the new server"

@@ -103,15 +103,18 @@ public final class SealPlans {
         boolean dropsSlots =
                 database.isHidden() && !known.slots().orElse(List.of()).isEmpty();
         return new SealRequest(
-                new TimelineId(move.timelineId()),
-                base.image(),
-                base.timeline(),
-                // The archive of a lost group may end later than this actor knows.
-                new SealRequest.Cut(end, lost ? Optional.empty() : Optional.of(end), Optional.empty()),
-                beyond(database, known),
-                group.isPresent() && !lost && !dropsSlots ? SealRequest.Contents.MOVED : SealRequest.Contents.UNCHANGED,
-                owner(database),
-                move.from().build());
+                        new TimelineId(move.timelineId()),
+                        base.image(),
+                        base.timeline(),
+                        // The archive of a lost group may end later than this actor knows.
+                        new SealRequest.Cut(end, lost ? Optional.empty() : Optional.of(end), Optional.empty()),
+                        beyond(database, known),
+                        group.isPresent() && !lost && !dropsSlots
+                                ? SealRequest.Contents.MOVED
+                                : SealRequest.Contents.UNCHANGED,
+                        owner(database),
+                        move.from().build())
+                .withLibraries(database.spec().tunables().libraries());
     }
 
     private static SealRequest copy(
@@ -131,8 +134,8 @@ public final class SealPlans {
                         IcuLocale.of(database.spec()),
                         database.spec().tunables().limits().maxStorageBytes().orElse(0L)));
         TimelineOwner owner = owner(database);
-        return new SealRequest(
-                timeline, base.image(), base.timeline(), cut, notBefore, contents, owner, build, prepare);
+        return new SealRequest(timeline, base.image(), base.timeline(), cut, notBefore, contents, owner, build, prepare)
+                .withLibraries(database.spec().tunables().libraries());
     }
 
     private static SealRequest.Contents ofBranch(Copy from) {

@@ -19,6 +19,7 @@ import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.status.DatabaseStatus;
 import io.spg99.lifecycle.model.Limits;
 import io.spg99.lifecycle.model.Profile;
+import io.spg99.lifecycle.model.Tunables;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -42,6 +43,13 @@ public record Reconfiguration(
             handoff.clearFailures();
             events.add(new SizeChanged(size, actor.now()));
         });
+        if (events.size() == 1
+                && database.scaling().failure().isPresent()
+                && changesServer(database.spec().tunables(), change.tunables())) {
+            // The earlier value may have caused the failure. Only a choice lets a failed handoff begin again.
+            handoff.clearFailures();
+            events.add(new ProfileChosen(database.chosenProfile(), "a setting of the server has changed", actor.now()));
+        }
         Step.Go step = new Step.Go("settings changed", events, state -> {
             actor.tellSelf(Proceed.INSTANCE);
             pools.tell(new PoolsCommand.SetIdleTimeout(change.tunables().idleTimeout()));
@@ -51,6 +59,11 @@ public record Reconfiguration(
             }
         });
         return status.acceptAfter(step, change.replyTo());
+    }
+
+    private static boolean changesServer(Tunables before, Tunables after) {
+        return !before.libraries().equals(after.libraries())
+                || before.readers().logicalReplication() != after.readers().logicalReplication();
     }
 
     public Step.Go onScale(Existing database, Database.Scale scale) {

@@ -31,8 +31,8 @@ public record Preparer(OwnerRules rules, Duration limit) {
             return Optional.empty();
         }
         SealRequest.Prepare prepare = request.prepare().get();
-        OwnerRules.Server server =
-                rules.open("spg99-prepare-" + request.timeline().value(), request.image(), prepare.profile());
+        OwnerRules.Server server = rules.open(
+                "spg99-prepare-" + request.timeline().value(), request.image(), prepare.profile(), request.libraries());
         return Optional.of(new PreparationRun(server, prepare, request.owner().name(), limit, isDeleted));
     }
 }

@@ -44,6 +44,8 @@ final class RowRemoval {
             database.maintain(session -> {
                 database.execute(
                         "GRANT TRUNCATE ON " + String.join(", ", tables) + " TO " + PrivateDatabase.MAINTAINER);
+                // TimescaleDB would refuse ONLY. Without it, a hypertable and its chunks are ordinary tables.
+                session.execute("SET timescaledb.disable_load = on", "emptying the tables has failed");
                 session.execute("TRUNCATE " + String.join(", ", targets), "emptying the tables has failed");
             });
             database.execute(String.join(";", enableTriggers));

@@ -269,6 +269,34 @@ class DebianExtensionsIT {
     }
 
     @Test
+    void theScheduledMaintenanceOfPartmanCreatesPartitionsInASleepingDatabase() throws Exception {
+        String partitions = "SELECT count(*) FROM partman.show_partitions('public.event')";
+        tenant.execute("app", """
+                CREATE SCHEMA partman; CREATE EXTENSION pg_partman SCHEMA partman; CREATE EXTENSION pg_cron;
+                CREATE TABLE event (at timestamptz NOT NULL) PARTITION BY RANGE (at);
+                SELECT partman.create_parent('public.event', 'at', '1 year', p_premake => 2);
+                UPDATE partman.part_config SET premake = 5, infinite_time_partitions = true""");
+        assertEquals("5", tenant.query("app", partitions));
+        // The job is due in 15 to 75 seconds, which leaves time for the stop.
+        tenant.execute("app", """
+                SELECT cron.schedule('partman', extract(minute FROM now() + interval '75 s') || ' * * * *',
+                                     'CALL partman.run_maintenance_proc()')""");
+        dev.api().stop(tenant.name(), "app");
+        int asleep = tenant.get("app").body().path("generation").asInt();
+
+        dev.api()
+                .awaitDatabase(
+                        tenant.name(),
+                        "app",
+                        Limits.HANG.plusSeconds(75),
+                        view -> view.path("generation").asInt() > asleep
+                                && view.path("state").asText().equals("stopped"));
+
+        assertEquals("succeeded", tenant.query("app", "SELECT status FROM cron.job_run_details"));
+        assertEquals("8", tenant.query("app", partitions));
+    }
+
+    @Test
     void pgRepackShrinksATable_andItsTriggerIsNoSuperuser() throws Exception {
         tenant.execute("app", "CREATE EXTENSION pg_repack", ITEMS, "DELETE FROM item WHERE id < 2000");
         program("pg_repack", "--no-superuser-check", "--table=item");

@@ -188,6 +188,7 @@ class ArchitectureTest {
             "status",
             "writer",
             "capacity",
+            "job",
             "provisioning",
             "history",
             "routing");

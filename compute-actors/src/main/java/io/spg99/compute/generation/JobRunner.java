@@ -13,14 +13,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs a writer's scheduled jobs. It polls the tables of pg_cron when a session has changed jobs, when a run has ended,
@@ -46,7 +43,7 @@ final class JobRunner {
     private final GenerationServer server;
 
     /** The runs whose outcome is not in the tables yet. */
-    private final Map<JobRun, CompletableFuture<Outcome>> runs = new LinkedHashMap<>();
+    private final List<JobRun> runs = new ArrayList<>();
 
     /** The files of the waiting sessions, by the number of the report that has their changes. */
     private final NavigableMap<Long, List<Path>> unanswered = new TreeMap<>();
@@ -112,17 +109,10 @@ final class JobRunner {
                 : "no usable answer";
     }
 
-    private static JobTables.Request request(
-            Map<JobRun, CompletableFuture<Outcome>> runs, Optional<Instant> claimSince, Instant now) {
+    private static JobTables.Request request(List<JobRun> runs, Optional<Instant> claimSince, Instant now) {
         List<JobRun> running = new ArrayList<>();
         Map<JobRun, Outcome> ended = new HashMap<>();
-        runs.forEach((run, outcome) -> {
-            if (outcome.isDone()) {
-                ended.put(run, outcome.resultNow());
-            } else {
-                running.add(run);
-            }
-        });
+        runs.forEach(run -> run.outcome().ifPresentOrElse(outcome -> ended.put(run, outcome), () -> running.add(run)));
         return new JobTables.Request(now, running, ended, claimSince);
     }
 
@@ -133,9 +123,9 @@ final class JobRunner {
         }
         JobReport report;
         if (polled.state().isPresent()) {
-            runs.keySet().removeAll(recording.keySet());
+            runs.removeAll(recording.keySet());
             polled.state().get().claimed().forEach(this::start);
-            report = report(polled.state().get(), recording, List.copyOf(runs.keySet()), context.now());
+            report = report(polled.state().get(), recording, runs, context.now());
         } else {
             report = failure(polled.problem().orElseThrow());
         }
@@ -162,16 +152,12 @@ final class JobRunner {
     }
 
     private void start(JobRun run) {
-        Path socket = server.address().socket().orElseThrow();
-        CompletableFuture<Outcome> outcome = CompletableFuture.supplyAsync(
-                        () -> run.run(
-                                socket,
-                                context.spec().databaseName(),
-                                context.node().clock()),
-                        Thread::startVirtualThread)
-                .exceptionally(failure -> Outcome.stopped(context.now()));
-        outcome.thenRun(() -> context.self().tell(InternalCommand.JobsChanged.INSTANCE));
-        runs.put(run, outcome);
+        run.start(
+                server.address().socket().orElseThrow(),
+                context.spec().databaseName(),
+                context.node().clock(),
+                () -> context.self().tell(InternalCommand.JobsChanged.INSTANCE));
+        runs.add(run);
         context.timers().startSingleTimer(Timer.RECORD_JOB_PROCESSES, PAUSE);
     }
 
@@ -238,8 +224,8 @@ final class JobRunner {
 
     /** Returns the last poll, for a stop that has ended all sessions. It records the runs that the stop has cut. */
     Steps.Work lastPoll() {
-        Map<JobRun, CompletableFuture<Outcome>> open = Map.copyOf(runs);
-        open.keySet().forEach(JobRun::withdraw);
+        List<JobRun> open = List.copyOf(runs);
+        open.forEach(JobRun::withdraw);
         boolean busy = isBusy();
         JobTables tables = tables();
         Path pgdata = pgdata();
@@ -247,12 +233,7 @@ final class JobRunner {
         long lastOrder = order.map(GenerationCommand.RunJobs::number).orElse(answered);
         return () -> {
             if (busy || !JobSignals.waiting(pgdata).isEmpty()) {
-                open.values()
-                        .forEach(outcome -> outcome.completeOnTimeout(
-                                        Outcome.stopped(context.now()),
-                                        LAST_OUTCOME_LIMIT.toMillis(),
-                                        TimeUnit.MILLISECONDS)
-                                .join());
+                open.forEach(run -> run.awaitOutcome(LAST_OUTCOME_LIMIT, context.now()));
                 JobTables.Request request = request(open, Optional.empty(), context.now());
                 JobReport report = report(tables.poll(request), request.ended(), List.of(), context.now());
                 context.owner()

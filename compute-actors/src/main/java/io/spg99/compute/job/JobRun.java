@@ -3,9 +3,12 @@ package io.spg99.compute.job;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** One claimed run of a job. Its command runs in a session of the job's role, with that role's defaults. */
 public final class JobRun {
@@ -20,7 +23,7 @@ public final class JobRun {
             return new Outcome(Optional.of(error.sqlState()), error.text(), at);
         }
 
-        public static Outcome stopped(Instant at) {
+        static Outcome stopped(Instant at) {
             return new Outcome(Optional.of("57P01"), "the server has stopped during the run", at);
         }
     }
@@ -32,6 +35,8 @@ public final class JobRun {
 
     /** Present if the job must not run as its role. */
     private final Optional<String> refusal;
+
+    private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
 
     private volatile int pid;
     private volatile boolean withdrawn;
@@ -67,8 +72,30 @@ public final class JobRun {
         withdrawn = true;
     }
 
+    /** Runs the command on a thread of its own, which also calls {@code onEnded}. */
+    public void start(Path socket, String database, InstantSource clock, Runnable onEnded) {
+        Thread.startVirtualThread(() -> {
+            try {
+                outcome.complete(run(socket, database, clock));
+            } finally {
+                outcome.complete(Outcome.stopped(clock.instant()));
+                onEnded.run();
+            }
+        });
+    }
+
+    /** Returns empty while the run goes on. */
+    public Optional<Outcome> outcome() {
+        return outcome.isDone() ? Optional.of(outcome.resultNow()) : Optional.empty();
+    }
+
+    /** Blocks until the run has an outcome. After the limit, it counts as stopped. */
+    public void awaitOutcome(Duration limit, Instant now) {
+        outcome.completeOnTimeout(Outcome.stopped(now), limit.toMillis(), TimeUnit.MILLISECONDS).join();
+    }
+
     /** Blocks until the command or the server ends. */
-    public Outcome run(Path socket, String database, InstantSource clock) {
+    Outcome run(Path socket, String database, InstantSource clock) {
         if (refusal.isPresent()) {
             return new Outcome(Optional.of("42501"), "ERROR:  " + refusal.get(), clock.instant());
         }
@@ -77,7 +104,7 @@ public final class JobRun {
             pid = session.pid();
             return withdrawn
                     ? Outcome.stopped(clock.instant())
-                    : outcome(session.run(claim.command(), 0), clock.instant());
+                    : outcomeOf(session.run(claim.command(), 0), clock.instant());
         } catch (QuietSession.Refusal e) {
             return Outcome.failed(e.error(), clock.instant());
         } catch (IOException e) {
@@ -85,7 +112,7 @@ public final class JobRun {
         }
     }
 
-    private static Outcome outcome(QuietSession.Result result, Instant at) {
+    private static Outcome outcomeOf(QuietSession.Result result, Instant at) {
         if (result.error().isPresent()) {
             return Outcome.failed(result.error().get(), at);
         }

@@ -168,7 +168,7 @@ public final class QuietSession implements AutoCloseable {
                     rowCount = Optional.of(current).filter(count -> count >= 0);
                     current = -1;
                 }
-                case 'E' -> error = Optional.of(error(body));
+                case 'E' -> error = Optional.of(error(body.array()));
                 case 'G' -> send('f', "this session has no standard input");
                 default -> {}
             }
@@ -190,9 +190,9 @@ public final class QuietSession implements AutoCloseable {
         return values;
     }
 
-    private static ServerError error(ByteBuffer body) {
+    private static ServerError error(byte[] body) {
         Map<Character, String> fields = new HashMap<>();
-        for (String field : new String(body.array(), UTF_8).split("\0", -1)) {
+        for (String field : new String(body, UTF_8).split("\0", -1)) {
             if (!field.isEmpty()) {
                 fields.put(field.charAt(0), field.substring(1));
             }

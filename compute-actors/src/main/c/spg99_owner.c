@@ -221,6 +221,7 @@ owner_transaction(XactEvent event, void *unused)
     if (event == XACT_EVENT_PRE_COMMIT && session_begins && MyDatabaseId != 0)
     {
         distrust_stored_parameters();
+        name_job_database(get_database_name(MyDatabaseId));
         before_login_triggers();
     }
     if (event <= XACT_EVENT_PREPARE) /* the transaction has ended */
@@ -273,5 +274,6 @@ _PG_init(void)
     watch_role_cache();
     postpone_launcher();
     define_unlogged_parameter();
+    define_job_parameters();
     watch_sequence_redo();
 }

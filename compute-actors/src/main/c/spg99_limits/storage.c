@@ -16,6 +16,9 @@
 
 #define MB 1e6
 
+/* The claim of a scheduled job needs some rows, and that job may be the one that frees space. */
+#define ROOM_FOR_JOB_CLAIMS 8000000
+
 /* Returns -1 if the directory cannot be read. The files that read-through has not fetched yet have their full size. */
 static int64_t
 size_of(const char *path)
@@ -76,6 +79,15 @@ is_nearly_full(void)
     return !fits(limits->storage_bytes / 10);
 }
 
+/* Only the agent's own connection has this parameter in its startup packet. */
+static int64_t
+extra_room(void)
+{
+    const struct config_generic *mark = find_option("spg99.job_scheduler", false, true, ERROR);
+
+    return mark != NULL && mark->reset_source == PGC_S_CLIENT ? ROOM_FOR_JOB_CLAIMS : 0;
+}
+
 /* An error in a critical section would be a PANIC. Outside a running transaction, nothing could be rolled back. */
 static bool
 can_refuse(void)
@@ -117,7 +129,7 @@ before_extension(int file, off_t end)
     if (!fits(growth) && can_refuse())
     {
         measure();
-        if (!fits(growth) && accounts->measured)
+        if (!fits(growth - extra_room()) && accounts->measured)
             refuse();
     }
     accounts->grown_bytes += growth;

@@ -12,6 +12,7 @@
 #define EXTENSION "pg_cron"
 #define CHANGED "spg99.jobs_changed"
 #define TIME_ZONE "cron.timezone"
+#define DATABASE_NAME "cron.database_name"
 
 /* The agent keeps this file in the data directory while the database's setting jobs is off. */
 #define JOBS_OFF "spg99_no_jobs"
@@ -21,6 +22,36 @@ static bool changed;
 
 /* Whether such a transaction has committed, and has not waited yet. */
 static bool committed;
+
+/* Only SQL reads these two. */
+static char *time_zone;
+static char *database_name;
+
+/* PostgreSQL checks a user's value as one of its own parameter. */
+static bool
+check_time_zone(char **value, void **extra, GucSource source)
+{
+    (void) extra;
+    if (source >= PGC_S_INTERACTIVE)
+        GUCArrayAdd(NULL, "timezone", *value);
+    return true;
+}
+
+void
+define_job_parameters(void)
+{
+    DefineCustomStringVariable(TIME_ZONE, "The time zone of the schedules of jobs.", NULL, &time_zone, "GMT",
+                               PGC_USERSET, 0, check_time_zone, NULL, NULL);
+    DefineCustomStringVariable(DATABASE_NAME, "Jobs with this database count as those of the current one.", NULL,
+                               &database_name, "", PGC_USERSET, 0, NULL, NULL, NULL);
+}
+
+/* Migrations create the extension only in the database that this parameter names. Any other value has priority. */
+void
+name_job_database(const char *name)
+{
+    SetConfigOption(DATABASE_NAME, name, PGC_USERSET, PGC_S_DEFAULT);
+}
 
 static bool
 tell_agent(void)
@@ -43,10 +74,19 @@ sets(const VariableSetStmt *set, const char *name)
 static void
 before_stored_parameter(VariableSetStmt *set)
 {
-    /* PostgreSQL checks the value as one of its own parameter. */
-    if (sets(set, TIME_ZONE) && (set->kind == VAR_SET_VALUE || set->kind == VAR_SET_CURRENT))
-        GUCArrayAdd(NULL, "timezone", ExtractSetVariableArgs(set));
     changed |= (sets(set, TIME_ZONE) || set->kind == VAR_RESET_ALL) && has_extension();
+}
+
+static void
+refuse_extension(void)
+{
+    if (errstart(ERROR, NULL))
+    {
+        errcode(ERRCODE_FEATURE_NOT_SUPPORTED);
+        errmsg_internal("cannot create the extension pg_cron now, because the platform could not schedule its jobs");
+        errhint("A node of an older release may be a member, or the system database may be unavailable.");
+        errfinish(__FILE__, __LINE__, __func__);
+    }
 }
 
 void
@@ -74,8 +114,8 @@ before_job_statement(const Node *statement)
             break;
         case T_CreateExtensionStmt:
             /* The server could crash right after this commit. The catalog must know by then where to look for jobs. */
-            if (strcmp(AS(CreateExtensionStmt, statement)->extname, EXTENSION) == 0 && !has_extension())
-                tell_agent();
+            if (strcmp(AS(CreateExtensionStmt, statement)->extname, EXTENSION) == 0 && !has_extension() && !tell_agent())
+                refuse_extension();
             break;
         default:
             break;

@@ -119,6 +119,8 @@ void publish_logins(bool committed);
 
 /*** jobs.c ***/
 
+void define_job_parameters(void);
+void name_job_database(const char *name);
 void before_job_statement(const Node *statement);
 void on_job_transaction(XactEvent event);
 void after_job_locks(ResourceReleasePhase phase, bool is_commit, bool top_level, void *unused);

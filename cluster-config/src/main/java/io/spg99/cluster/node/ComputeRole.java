@@ -155,6 +155,8 @@ final class ComputeRole {
                         .with(SchedulerServices.from(
                                 node.config(),
                                 storage.compute().orElseThrow()::hasWaitingStarts,
+                                () -> Feature.JOBS.require(
+                                        catalog, format -> NodeList.membersWithout(node.system(), format)),
                                 node.resources().meters())),
                 moves.states());
         moves.start(node, databases);

@@ -56,8 +56,8 @@ final class JobRunner {
 
     private long reports;
 
-    /** The outcomes that the current poll records. */
-    private Map<JobRun, Outcome> recording = Map.of();
+    /** The request of the current or last poll. */
+    private JobTables.Request polling = request(List.of(), Optional.empty(), Instant.EPOCH);
 
     JobRunner(GenerationContext context, GenerationServer server) {
         this.context = context;
@@ -85,7 +85,7 @@ final class JobRunner {
         }
         wanted = false;
         JobTables.Request request = request(runs, order.map(GenerationCommand.RunJobs::since), context.now());
-        recording = request.ended();
+        polling = request;
         answered = order.map(GenerationCommand.RunJobs::number).orElse(answered);
         order = Optional.empty();
         JobTables tables = tables();
@@ -123,9 +123,9 @@ final class JobRunner {
         }
         JobReport report;
         if (polled.state().isPresent()) {
-            runs.removeAll(recording.keySet());
+            runs.removeAll(polling.ended().keySet());
             polled.state().get().claimed().forEach(this::start);
-            report = report(polled.state().get(), recording, runs, context.now());
+            report = report(polled.state().get(), polling, runs, context.now());
         } else {
             report = failure(polled.problem().orElseThrow());
         }
@@ -168,7 +168,10 @@ final class JobRunner {
     }
 
     private static JobReport report(
-            JobTables.State state, Map<JobRun, Outcome> recorded, List<JobRun> running, Instant now) {
+            JobTables.State state, JobTables.Request request, List<JobRun> running, Instant now) {
+        Map<JobRun, Outcome> recorded = request.ended();
+        // A job that is due and was not claimed would otherwise make the owner ask again at once.
+        boolean stuck = request.claimSince().isPresent() && state.claimed().isEmpty();
         List<String> failures = new ArrayList<>();
         recorded.forEach((run, outcome) ->
                 outcome.sqlState().ifPresent(code -> failures.add(run.label() + " has failed with SQLSTATE " + code)));
@@ -178,7 +181,7 @@ final class JobRunner {
                 state.next(),
                 state.nextFree()
                         .filter(time -> running.size() < JobTables.MOST_RUNS)
-                        .map(time -> Duration.between(now, time)),
+                        .map(time -> stuck && !time.isAfter(request.now()) ? PAUSE : Duration.between(now, time)),
                 running.stream().map(JobRun::label).toList(),
                 state.interval(),
                 state.claimed().stream()
@@ -235,7 +238,7 @@ final class JobRunner {
             if (busy || !JobSignals.waiting(pgdata).isEmpty()) {
                 open.forEach(run -> run.awaitOutcome(LAST_OUTCOME_LIMIT, context.now()));
                 JobTables.Request request = request(open, Optional.empty(), context.now());
-                JobReport report = report(tables.poll(request), request.ended(), List.of(), context.now());
+                JobReport report = report(tables.poll(request), request, List.of(), context.now());
                 context.owner()
                         .tell(new GenerationEvent.Jobs(context.spec().generation(), number, lastOrder, false, report));
             }

@@ -91,7 +91,8 @@ public final class JobRun {
 
     /** Blocks until the run has an outcome. After the limit, it counts as stopped. */
     public void awaitOutcome(Duration limit, Instant now) {
-        outcome.completeOnTimeout(Outcome.stopped(now), limit.toMillis(), TimeUnit.MILLISECONDS).join();
+        outcome.completeOnTimeout(Outcome.stopped(now), limit.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Blocks until the command or the server ends. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Keeps the tables of pg_cron up to date, and claims the runs that are due. Every method blocks.
@@ -38,7 +39,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
     private static final String OPTIONS = "-c role=none -c search_path=pg_catalog -c spg99.job_scheduler=on"
             + " -c statement_timeout=20s -c lock_timeout=2s -c transaction_timeout=0 -c synchronous_commit=on"
             + " -c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c row_security=on"
-            + " -c local_preload_libraries= -c jit=off -c client_connection_check_interval=1000";
+            + " -c local_preload_libraries= -c cron.database_name= -c jit=off -c client_connection_check_interval=1000";
 
     /** The statistics of statements leave out those that begin like this. */
     private static final String MARK = "/* spg99 */ ";
@@ -50,12 +51,9 @@ public record JobTables(Path socket, String database, String tenantRole) {
             SELECT rolcanlogin, NOT rolsuper AND pg_catalog.pg_has_role(SESSION_USER, oid, 'SET')
             FROM pg_catalog.pg_roles WHERE rolname OPERATOR(pg_catalog.=) %s""";
 
-    private static final String NEXT = """
-            SELECT 'next', %s, %s,
-                (SELECT %s FROM cron.job_plan JOIN cron.job USING (jobid) WHERE is_interval ORDER BY jobid LIMIT 1)
-            FROM cron.job_plan,
-                (SELECT ARRAY(SELECT jobid FROM cron.job_run_details WHERE status = 'running')) r (busy)""".formatted(
-                    millisOf("min(next_at)"), millisOf("min(next_at) FILTER (WHERE jobid <> ALL (busy))"), labelOf(""));
+    private static final String NEXT = MARK + """
+            SELECT %s, %s, (SELECT %s FROM cron.job_plan JOIN cron.job USING (jobid) WHERE is_interval ORDER BY jobid LIMIT 1)
+            FROM cron.job_plan""";
 
     /**
      * @param running the runs of this server that have no outcome yet
@@ -127,18 +125,28 @@ public record JobTables(Path socket, String database, String tenantRole) {
             List<String> lost = marked(rows, "lost", MOST_RUNS).stream()
                     .map(row -> label(row.get(1)))
                     .toList();
-            List<String> next = marked(rows, "next", 1).getFirst();
+            List<String> next = next(
+                    session,
+                    Stream.concat(request.running().stream(), claimed.stream()).toList());
             Optional<Instant> unplanned = Optional.of(request.now())
                     .filter(now -> marked(rows, "more", 1).getFirst().get(1).equals("t"));
             return new State(
                     claimed,
                     lost,
+                    unplanned.or(() -> time(next.get(0))),
                     unplanned.or(() -> time(next.get(1))),
-                    unplanned.or(() -> time(next.get(2))),
-                    Optional.of(label(next.get(3))).filter(label -> !label.isEmpty()));
+                    Optional.of(label(next.get(2))).filter(label -> !label.isEmpty()));
         } catch (RuntimeException e) {
             throw new IOException("the functions or tables of pg_cron have been changed", e);
         }
+    }
+
+    /** The tenant may delete the rows of running jobs, so only the agent knows which ones run. */
+    private static List<String> next(QuietSession session, List<JobRun> running) throws IOException {
+        String free = "min(next_at) FILTER (WHERE jobid <> ALL (" + array(running, JobRun::jobId) + "))";
+        return session.run(NEXT.formatted(millisOf("min(next_at)"), millisOf(free), labelOf("")), RESULT_BYTES)
+                .orThrow()
+                .getFirst();
     }
 
     private static int room(Request request) {
@@ -147,6 +155,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
 
     private static String statements(Request request) {
         String now = literal(request.now());
+        String since = literal(request.claimSince().orElse(Instant.EPOCH));
         List<String> all = new ArrayList<>();
         request.ended()
                 .forEach((run, outcome) -> all.add("SELECT cron.record_run(%d, nullif(%d, 0), '%s', %s, %s)"
@@ -161,18 +170,17 @@ public record JobTables(Path socket, String database, String tenantRole) {
                         "SELECT cron.record_run(%d, nullif(%d, 0), NULL, NULL, NULL)".formatted(run.id(), run.pid())));
         all.add("SELECT 'lost', %s FROM cron.fail_lost_runs(%s, %s) LIMIT %d"
                 .formatted(labelOf(""), array(request.running(), JobRun::id), now, MOST_RUNS));
-        all.add("SELECT 'more', cron.plan_jobs(%s, %s)"
-                .formatted(now, literal(request.claimSince().orElse(Instant.EPOCH))));
-        all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM cron.claim_runs(%s, %s, %d)"
+        all.add("SELECT 'more', cron.plan_jobs(%s, %s)".formatted(now, since));
+        all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM cron.claim_runs(%s, %s, %s, %d)"
                 .formatted(
                         labelOf("(job)."),
                         hexOf("(job).username"),
                         hexOf("(job).command"),
                         millisOf("due_at"),
                         now,
+                        since,
                         array(request.running(), JobRun::jobId),
                         room(request)));
-        all.add(NEXT);
         return all.stream().map(statement -> MARK + statement).collect(Collectors.joining(";"));
     }
 

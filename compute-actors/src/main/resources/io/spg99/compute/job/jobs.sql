@@ -44,6 +44,12 @@ CREATE TABLE cron.job_plan (
     is_interval  boolean NOT NULL
 );
 
+-- When each job got its schedule or became active. The agent plans from then on, however late it sees the change.
+CREATE TABLE cron.job_change (
+    jobid      bigint PRIMARY KEY,
+    changed_at timestamptz NOT NULL
+);
+
 SELECT pg_extension_config_dump('cron.job', '');
 SELECT pg_extension_config_dump('cron.jobid_seq', '');
 SELECT pg_extension_config_dump('cron.job_run_details', '');
@@ -52,6 +58,7 @@ SELECT pg_extension_config_dump('cron.runid_seq', '');
 ALTER TABLE cron.job ENABLE ROW LEVEL SECURITY;
 ALTER TABLE cron.job_run_details ENABLE ROW LEVEL SECURITY;
 ALTER TABLE cron.job_plan ENABLE ROW LEVEL SECURITY;
+ALTER TABLE cron.job_change ENABLE ROW LEVEL SECURITY;
 CREATE POLICY cron_job_policy ON cron.job USING (username = current_user);
 CREATE POLICY cron_job_run_details_policy ON cron.job_run_details USING (username = current_user);
 CREATE POLICY cron_job_plan_policy ON cron.job_plan FOR SELECT USING (jobid IN (SELECT jobid FROM cron.job));
@@ -65,7 +72,8 @@ FROM cron.job j
     LEFT JOIN LATERAL (SELECT * FROM cron.job_run_details WHERE jobid = j.jobid ORDER BY runid DESC LIMIT 1) r ON true;
 
 -- As with pg_cron, a role also needs USAGE on the schema.
-GRANT SELECT, INSERT, UPDATE, DELETE ON cron.job TO PUBLIC;
+GRANT SELECT, DELETE, INSERT (schedule, command, database, username, active, jobname),
+    UPDATE (schedule, command, database, username, active, jobname) ON cron.job TO PUBLIC;
 GRANT SELECT, DELETE ON cron.job_run_details TO PUBLIC;
 GRANT SELECT ON cron.job_plan, cron.job_status, cron.runid_seq TO PUBLIC;
 GRANT SELECT, USAGE ON cron.jobid_seq TO PUBLIC;
@@ -143,6 +151,17 @@ BEGIN
     RETURN NEW;
 END $$;
 
+CREATE FUNCTION cron.note_change() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    IF NEW.active AND (NEW.jobid, NEW.schedule, true) IS DISTINCT FROM (OLD.jobid, OLD.schedule, OLD.active) THEN
+        INSERT INTO cron.job_change VALUES (NEW.jobid, clock_timestamp())
+        ON CONFLICT (jobid) DO UPDATE SET changed_at = excluded.changed_at;
+    END IF;
+    RETURN NULL;
+END $$;
+REVOKE ALL ON FUNCTION cron.note_change FROM PUBLIC;
+
 -- The library spg99_owner sees the SET, and lets the commit wait until the platform knows the next time.
 CREATE FUNCTION cron.job_cache_invalidate() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
@@ -154,13 +173,14 @@ BEGIN
 END $$;
 
 CREATE TRIGGER cron_job_check BEFORE INSERT OR UPDATE ON cron.job FOR EACH ROW EXECUTE FUNCTION cron.check_job();
+CREATE TRIGGER cron_job_change AFTER INSERT OR UPDATE ON cron.job FOR EACH ROW EXECUTE FUNCTION cron.note_change();
 CREATE TRIGGER cron_job_cache_invalidate AFTER INSERT OR UPDATE OR DELETE OR TRUNCATE ON cron.job
     FOR EACH STATEMENT EXECUTE FUNCTION cron.job_cache_invalidate();
 -- A subscription fires only triggers for rows.
 CREATE TRIGGER cron_job_replicated AFTER INSERT OR UPDATE OR DELETE ON cron.job
     FOR EACH ROW EXECUTE FUNCTION cron.job_cache_invalidate();
-ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_cache_invalidate,
-    ENABLE REPLICA TRIGGER cron_job_replicated;
+ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_change,
+    ENABLE ALWAYS TRIGGER cron_job_cache_invalidate, ENABLE REPLICA TRIGGER cron_job_replicated;
 
 -- The functions for users
 

@@ -1,11 +1,15 @@
 -- What the agent calls, in a session of the extension's owner (JobTables.java). It passes the time, so tests can too.
 
-CREATE FUNCTION cron.is_schedule(schedule text) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE FUNCTION cron.can_run(job cron.job) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-    PERFORM cron.parse_schedule(schedule);
+    PERFORM cron.parse_schedule(job.schedule);
+    -- A job that the triggers have seen is this database's, also under an earlier name.
+    IF NOT EXISTS (SELECT FROM cron.job_change WHERE jobid = job.jobid) THEN
+        PERFORM cron.check_database(job.database);
+    END IF;
     RETURN true;
 EXCEPTION WHEN feature_not_supported OR invalid_parameter_value THEN
-    RAISE WARNING 'a job is now inactive: %', SQLERRM;
+    RAISE WARNING 'job % is now inactive: %', job.jobid, SQLERRM;
     RETURN false;
 END $$;
 
@@ -17,17 +21,19 @@ DECLARE
     most constant int := 500;
     planned int;
 BEGIN
-    -- A restore without triggers can bring such a job, and it must not hold up the others.
+    -- A restore without triggers can bring jobs that cannot run here.
     UPDATE cron.job SET active = false
     WHERE jobid IN (SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
-                    WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron.is_schedule(j.schedule) END);
+                    WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron.can_run(j) END);
     DELETE FROM cron.job_plan p WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = p.jobid);
+    DELETE FROM cron.job_change c WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = c.jobid);
     INSERT INTO cron.job_plan
     SELECT jobid, wanted, cron.time_zone(),
-        cron.next_time(wanted, CASE WHEN unchanged THEN since ELSE at END), coalesce(wanted ~* 'second', false)
+        cron.next_time(wanted, CASE WHEN unchanged THEN since ELSE greatest(since, least(at, changed_at)) END),
+        coalesce(wanted ~* 'second', false)
     FROM (
-        SELECT jobid, wanted, unchanged
-        FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid),
+        SELECT jobid, wanted, unchanged, CASE WHEN p.schedule IS DISTINCT FROM wanted THEN c.changed_at END AS changed_at
+        FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid) LEFT JOIN cron.job_change c USING (jobid),
             LATERAL (SELECT CASE WHEN j.active THEN j.schedule END) w (wanted),
             LATERAL (SELECT (p.schedule, p.time_zone) IS NOT DISTINCT FROM (wanted, cron.time_zone())) u (unchanged)
         WHERE (j.active OR j.database = current_database() OR p.jobid IS NOT NULL) AND (NOT unchanged OR p.next_at < since)
@@ -62,7 +68,7 @@ LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
 $$;
 
 -- Starts a run for each of the jobs that have been due longest. One run stands for all times that a job has missed.
-CREATE FUNCTION cron.claim_runs(at timestamptz, busy_jobs bigint[], room int)
+CREATE FUNCTION cron.claim_runs(at timestamptz, since timestamptz, busy_jobs bigint[], room int)
 RETURNS TABLE (run bigint, job cron.job, due_at timestamptz)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -72,7 +78,7 @@ DECLARE
 BEGIN
     FOR due IN
         SELECT j AS whole, p.* FROM cron.job_plan p JOIN cron.job j USING (jobid)
-        WHERE p.next_at <= at AND j.active AND j.schedule = p.schedule AND jobid <> ALL (busy_jobs)
+        WHERE p.next_at BETWEEN since AND at AND j.active AND j.schedule = p.schedule AND jobid <> ALL (busy_jobs)
         ORDER BY p.next_at, jobid LIMIT room FOR UPDATE OF p
     LOOP
         job := due.whole;
@@ -93,4 +99,4 @@ BEGIN
     END LOOP;
 END $$;
 
-REVOKE ALL ON FUNCTION cron.is_schedule, cron.plan_jobs, cron.record_run, cron.fail_lost_runs, cron.claim_runs FROM PUBLIC;
+REVOKE ALL ON FUNCTION cron.can_run, cron.plan_jobs, cron.record_run, cron.fail_lost_runs, cron.claim_runs FROM PUBLIC;

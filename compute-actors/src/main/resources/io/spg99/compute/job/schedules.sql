@@ -24,7 +24,7 @@ BEGIN
             allowed := allowed || 32;
             CONTINUE;
         END IF;
-        parts := regexp_match(item, '^(?:\*|([0-9]{1,9}|[a-z]+)(?:-([0-9]{1,9}|[a-z]+))?)(?:/([0-9]{1,9}))?$');
+        parts := regexp_match(item, '^(?:[*]|([0-9]{1,9}|[a-z]+)(?:-([0-9]{1,9}|[a-z]+))?)(?:/([0-9]{1,9}))?$');
         IF parts IS NULL THEN
             PERFORM cron.refuse_schedule(schedule, format('the %s "%s" is no number, range or step', label, left(item, 40)));
         END IF;
@@ -67,7 +67,7 @@ BEGIN
     IF length(schedule) > 1000 THEN
         PERFORM cron.refuse_schedule(schedule, 'it has more than 1000 characters');
     END IF;
-    written := btrim(regexp_replace(lower(schedule COLLATE "C"), '[\s\u00a0]+', ' ', 'g'));
+    written := btrim(regexp_replace(lower(schedule COLLATE "C"), '[[:space:]' || chr(160) || ']+', ' ', 'g'));
     IF written ~ '^[0-9]{1,9} ?seconds?$' THEN
         seconds := substring(written FROM '^[0-9]+');
         IF seconds NOT BETWEEN 1 AND 59 THEN

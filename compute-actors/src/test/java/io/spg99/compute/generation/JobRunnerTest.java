@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Jobs;
+import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.safekeeper.WriterAddress;
@@ -115,6 +116,9 @@ class JobRunnerTest {
         Instant noon = next().orElseThrow();
         assertTrue(noon.toString().endsWith("-02-29T12:00:00Z"), noon::toString);
 
+        assertEquals(
+                List.of("app GMT"),
+                column("SELECT current_setting('cron.database_name') || ' ' || current_setting('cron.timezone')"));
         assertEquals("22023", execute("ALTER DATABASE app SET cron.timezone = 'Mars/Olympus'"));
         assertEquals("", execute("ALTER DATABASE app SET cron.timezone = 'Asia/Kolkata'"));
         assertEquals(Optional.of(noon.minusSeconds(330 * 60)), next());
@@ -146,6 +150,13 @@ class JobRunnerTest {
     @Test
     void givenARunningJob_whenTheWriterStopsOrIsKilled_thenTheRunIsRecordedAsFailed() throws Exception {
         execute("CREATE EXTENSION pg_cron; SELECT cron.schedule('slow', '1 second', 'SELECT pg_sleep(1000)')");
+        // The database is over its limit, which must not keep a job from starting.
+        long size = Long.parseLong(
+                column("SELECT pg_database_size(current_database())").getFirst());
+        generation.actor.tell(new GenerationCommand.SetLimits(new WriteLimits(size - 1_000_000, 0)));
+        Awaitility.await()
+                .until(() -> execute("SET spg99.job_scheduler = on; CREATE TEMP TABLE t AS SELECT 1")
+                        .equals("53100"));
         startSlowJob();
         generation.actor.tell(GenerationCommand.Stop.INSTANCE);
         Jobs last = awaitReport(report -> report.report().running().isEmpty());

@@ -50,7 +50,7 @@ class JobTablesTest {
     }
 
     private static Instant at(String time) {
-        return Instant.parse("2027-01-01T" + time + "Z");
+        return Instant.parse("2020-01-01T" + time + "Z");
     }
 
     private String sql(String text) throws IOException {
@@ -106,11 +106,11 @@ class JobTablesTest {
         finishRuns();
         assertEquals(Optional.of(at("05:10:00")), poll().next());
         assertEquals(
-                "succeeded|INSERT 0 1\nsucceeded|INSERT 0 1; late run for all times since 2027-01-01 00:20:00.000+00",
+                "succeeded|INSERT 0 1\nsucceeded|INSERT 0 1; late run for all times since 2020-01-01 00:20:00.000+00",
                 sql(RUNS));
-        assertEquals("2027-01-01 00:10:00+00\n2027-01-01 00:20:00+00", sql("TABLE t"));
+        assertEquals("2020-01-01 00:10:00+00\n2020-01-01 00:20:00+00", sql("TABLE t"));
         assertEquals(
-                "tick|2027-01-01 05:10:00+00|succeeded",
+                "tick|2020-01-01 05:10:00+00|succeeded",
                 sql("SELECT jobname, next_at, last_status FROM cron.job_status"));
     }
 
@@ -128,7 +128,7 @@ class JobTablesTest {
                 List.of("job 5", "job 6", "job 2"),
                 poll().claimed().stream().map(JobRun::label).toList());
         assertEquals(Optional.of(at("00:00:34")), poll().next());
-        assertEquals("2027-01-01 00:00:40+00", sql("SELECT next_at FROM cron.job_status WHERE jobid = 2"));
+        assertEquals("2020-01-01 00:00:40+00", sql("SELECT next_at FROM cron.job_status WHERE jobid = 2"));
     }
 
     @Test
@@ -201,11 +201,12 @@ class JobTablesTest {
         assertTrue(as("bob", "SELECT cron.unschedule(1)").startsWith("XX000"));
         for (String attempt : List.of(
                 "UPDATE cron.job SET username = 'alice'",
+                "INSERT INTO cron.job (jobid, schedule, command) VALUES (3, '@daily', '')",
                 "INSERT INTO cron.job (schedule, command, username) VALUES ('@daily', '', 'tenant')",
                 "SELECT cron.store_job('b', '@daily', '', 'alice', true)",
                 "SELECT cron.alter_job(2, active := false)",
                 "UPDATE cron.job_plan SET next_at = now()",
-                "SELECT cron.claim_runs(now(), '{}', 4)")) {
+                "SELECT cron.claim_runs(now(), now(), '{}', 4)")) {
             assertTrue(as("bob", attempt).startsWith("42501"), attempt);
         }
         assertEquals("""
@@ -262,6 +263,7 @@ class JobTablesTest {
                     (1, '@reboot', '', 'source'), (2, '@daily', '', 'other'), (3, '0 0 31 2 *', '', 'source'), (4, '@daily', '', 'source')"""));
         sql(
                 "ALTER TABLE cron.job DISABLE TRIGGER USER; INSERT INTO cron.job (jobid, schedule, command) VALUES (5, '@reboot', '')");
+        sql("INSERT INTO cron.job (jobid, schedule, command, database) VALUES (6, '@daily', '', 'other')");
         sql("ALTER TABLE cron.job ENABLE TRIGGER USER");
         poll();
         assertEquals("4|" + database, sql("SELECT jobid, database FROM cron.job WHERE active"));
@@ -287,5 +289,24 @@ class JobTablesTest {
         sql("INSERT INTO cron.job (schedule, command) SELECT '59 seconds', '' FROM generate_series(1, 501)");
         assertEquals(Optional.of(now), poll().next());
         assertEquals(Optional.of(now.plusSeconds(59)), poll().next());
+        onSince = at("07:00:00");
+        assertEquals(List.of(), claimAt("07:00:00"), "the job that is not planned again yet makes up no run");
+    }
+
+    @Test
+    void givenAChangeThatIsPolledLate_whenItsTimeHasPassedMeanwhile_thenItRuns() throws IOException {
+        sql("ALTER DATABASE " + database + " SET standard_conforming_strings = off");
+        sql("SELECT cron.schedule('0 3 * * *', 'SELECT'); UPDATE cron.job_change SET changed_at = '" + now + "'");
+        assertEquals(List.of(at("03:00:00")), claimAt("04:00:00"));
+    }
+
+    @Test
+    void givenARunningJobWhoseRowWasDeleted_whenItIsDueAgain_thenItDoesNotCountAsFree() throws IOException {
+        sql("SELECT cron.schedule('1 second', 'SELECT')");
+        poll();
+        assertEquals(1, claimAt("00:00:31").size());
+        sql("TRUNCATE cron.job_run_details");
+        now = at("00:00:40");
+        assertEquals(Optional.empty(), poll().nextFree());
     }
 }

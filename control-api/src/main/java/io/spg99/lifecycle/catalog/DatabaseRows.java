@@ -331,6 +331,11 @@ public final class DatabaseRows implements DatabaseCatalog {
     }
 
     @Override
+    public CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
+        return jobs.markUnreadable(databaseId, generation, report);
+    }
+
+    @Override
     public CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
         return jobs.markInDoubt(databaseId, generation);
     }

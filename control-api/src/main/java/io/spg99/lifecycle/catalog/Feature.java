@@ -29,6 +29,7 @@ public record Feature(String name, Format format) {
 
     public static final Feature PATCHES = new Feature("patches in snapshots", Format.V9);
     public static final Feature POSTGRES_18 = new Feature("PostgreSQL 18", Format.V11);
+    public static final Feature JOBS = new Feature("scheduled jobs", Format.V11);
     public static final Feature CHOSEN_BUILD = new Feature("the choice of a new database's build", Format.V11);
 
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */

@@ -28,9 +28,11 @@ public final class JobRows {
     private static final String MAY_HAVE_JOBS = "SELECT d.id FROM catalog.database d WHERE d.id = ? AND (" + OFF
             + " OR EXISTS (SELECT FROM catalog.job_time WHERE database_id = d.id))";
 
+    /** No database has jobs before the catalog has their format, and an older node would not understand the request. */
     private static final String MARK_DUE = """
-            INSERT INTO catalog.job_time AS t (database_id, due_at) SELECT id, ? FROM catalog.database WHERE id = ?
-            ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at)""";
+            INSERT INTO catalog.job_time AS t (database_id, due_at) SELECT id, ? FROM catalog.database
+            WHERE id = ? AND EXISTS (SELECT FROM catalog.migration WHERE version >= %d)
+            ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at), retry_at = NULL""".formatted(Feature.JOBS.format().catalogVersion());
 
     record Due(String databaseId, Instant at) {}
 
@@ -44,10 +46,22 @@ public final class JobRows {
 
     CompletionStage<Done> save(String databaseId, int generation, long report, Optional<Instant> time) {
         return sql.update("""
-                INSERT INTO catalog.job_time AS t SELECT id, nullif(?, '')::timestamptz, ?, ? FROM catalog.database WHERE id = ?
+                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report)
+                SELECT id, nullif(?, '')::timestamptz, ?, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE
-                SET due_at = excluded.due_at, generation = excluded.generation, report = excluded.report
+                SET due_at = excluded.due_at, retry_at = NULL, generation = excluded.generation, report = excluded.report
                 WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", time.map(Instant::toString).orElse(""), generation, report, databaseId);
+    }
+
+    /** The jobs count as due. The pause before the next wake is as long as they have been, and at most an hour. */
+    CompletionStage<Done> markUnreadable(String databaseId, int generation, long report) {
+        return sql.update("""
+                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report)
+                SELECT id, ?, ?, ? FROM catalog.database WHERE id = ?
+                ON CONFLICT (database_id) DO UPDATE
+                SET due_at = least(t.due_at, excluded.due_at), generation = excluded.generation, report = excluded.report,
+                    retry_at = excluded.due_at + least(excluded.due_at - least(t.due_at, excluded.due_at), '1 hour')
+                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", thisMinute(), generation, report, databaseId);
     }
 
     CompletionStage<Done> markInDoubt(String databaseId, int generation) {
@@ -93,10 +107,17 @@ public final class JobRows {
 
     /** Returns the databases whose jobs are on and due, in the order of their times from {@code after} on. */
     CompletionStage<List<Due>> due(Due after, int limit) {
-        return sql.query("""
+        return sql.query(
+                """
                 SELECT database_id, due_at FROM catalog.job_time JOIN catalog.listed_database d ON d.id = database_id
-                WHERE due_at <= ? AND (due_at, database_id) > (?, ?) AND NOT (%s)
-                ORDER BY due_at, database_id LIMIT ?""".formatted(OFF), JobRows::due, clock.instant(), after.at(), after.databaseId(), limit);
+                WHERE due_at <= ? AND coalesce(retry_at, due_at) <= ? AND (due_at, database_id) > (?, ?) AND NOT (%s)
+                ORDER BY due_at, database_id LIMIT ?""".formatted(OFF),
+                JobRows::due,
+                clock.instant(),
+                clock.instant(),
+                after.at(),
+                after.databaseId(),
+                limit);
     }
 
     private static Due due(ResultSet row) throws SQLException {

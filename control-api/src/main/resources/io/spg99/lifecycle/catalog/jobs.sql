@@ -3,6 +3,8 @@ CREATE TABLE IF NOT EXISTS catalog.job_time (
     database_id text        PRIMARY KEY REFERENCES catalog.database (id) ON DELETE CASCADE,
     -- A whole minute, which may be early but is never late. It is null if no job is active.
     due_at      timestamptz,
+    -- While the writers cannot read the jobs, the database is not woken before this time.
+    retry_at    timestamptz,
     -- The writer's report that the time is from. An older one that arrives late is ignored.
     generation  integer     NOT NULL DEFAULT 0,
     report      bigint      NOT NULL DEFAULT 0

@@ -931,9 +931,17 @@ class CatalogTest {
         get(rows.jobsInDoubt(id, 3));
         get(rows.nextJob(id, 3, 3, Optional.of(future)));
         assertEquals(List.of(id), due.get());
+
+        get(rows.nextJob(id, 4, 1, Optional.of(past)));
+        get(rows.jobsUnreadable(id, 4, 2));
+        assertEquals(List.of(), due.get(), "a database whose jobs have long been unreadable gets a pause");
+        assertEquals(Map.of(id, past), get(rows.jobs().of(List.of(id))));
+        get(rows.jobs().markDue(plain.databaseId()));
         assertEquals(
                 List.of(false, true, true),
-                Stream.of(plain, off, app).map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId()))).toList());
+                Stream.of(plain, off, app)
+                        .map(spec -> get(rows.jobs().mayHaveJobs(spec.databaseId())))
+                        .toList());
     }
 
     @Test

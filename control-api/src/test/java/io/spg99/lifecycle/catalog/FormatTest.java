@@ -70,7 +70,7 @@ class FormatTest {
                         Format.V9,
                         Set.of("PATCHES"),
                         Format.V11,
-                        Set.of("POSTGRES_18", "CHOSEN_BUILD")),
+                        Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD")),
                 features);
     }
 

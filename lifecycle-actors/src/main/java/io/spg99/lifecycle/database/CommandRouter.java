@@ -405,6 +405,7 @@ record CommandRouter(
             case FRESH_CHECKPOINT -> runNow(() -> parts.checkpoints.release(database));
             case TELL_WAKE -> runNow(() -> parts.projection.publish(database));
             case JOBS -> perform(database, Step.act(parts.jobs::onTimer));
+            case JOBS_ON -> perform(database, Step.act(() -> parts.jobs.onDue(actor.now())));
             case JOB_WAKE -> perform(database, Step.NOTHING);
             case JOB_WAKE_HELD -> perform(database, Step.act(parts.jobs::releaseWake));
             case PROJECT -> runNow(() -> parts.projection.project(database));

@@ -87,6 +87,11 @@ public interface DatabaseCatalog {
         return CompletableFuture.completedStage(Done.getInstance());
     }
 
+    /** The same for a poll that has failed. The database is woken less often while that goes on. */
+    default CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
+        return CompletableFuture.completedStage(Done.getInstance());
+    }
+
     /** Counts a database's jobs as due, unless it has never had any, or a later generation has reported them. */
     default CompletionStage<Done> jobsInDoubt(String databaseId, int generation) {
         return CompletableFuture.completedStage(Done.getInstance());

@@ -7,33 +7,51 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.compute.generation.StartQueue;
 import io.spg99.compute.job.JobReport;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * What the scheduled jobs of a node's databases share.
  *
  * @param wakes limits how many databases wake for jobs at once
  * @param clientsWait says, without blocking, whether other wakes wait for their turn on this node
+ * @param requireFormat fails while a node is a member that runs no jobs, and keeps such nodes out afterwards
  */
 public record SchedulerServices(
-        StartQueue wakes, BooleanSupplier clientsWait, Timer delay, Counter succeeded, Counter failed) {
+        StartQueue wakes,
+        BooleanSupplier clientsWait,
+        Supplier<CompletionStage<?>> requireFormat,
+        Timer delay,
+        Counter succeeded,
+        Counter failed) {
 
-    public static SchedulerServices from(Config config, BooleanSupplier clientsWait, MeterRegistry meters) {
+    public static SchedulerServices from(
+            Config config,
+            BooleanSupplier clientsWait,
+            Supplier<CompletionStage<?>> requireFormat,
+            MeterRegistry meters) {
         int configured = config.getInt("spg99.lifecycle.job-wakes-at-once");
         int atOnce =
                 configured > 0 ? configured : Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        return of(atOnce, clientsWait, meters);
+        return of(atOnce, clientsWait, requireFormat, meters);
     }
 
     /** Returns services whose metrics nobody reads. */
     static SchedulerServices unmeasured() {
-        return of(1, () -> false, new SimpleMeterRegistry());
+        return of(1, () -> false, () -> CompletableFuture.completedStage(true), new SimpleMeterRegistry());
     }
 
-    static SchedulerServices of(int wakesAtOnce, BooleanSupplier clientsWait, MeterRegistry meters) {
+    static SchedulerServices of(
+            int wakesAtOnce,
+            BooleanSupplier clientsWait,
+            Supplier<CompletionStage<?>> requireFormat,
+            MeterRegistry meters) {
         return new SchedulerServices(
                 new StartQueue(wakesAtOnce),
                 clientsWait,
+                requireFormat,
                 Timer.builder("spg99.job.delay")
                         .description("time from the due time of a scheduled job to the start of its run")
                         .register(meters),

@@ -133,6 +133,18 @@ class HandoffTest {
         assertEquals(
                 "waiting for job 7, which is running",
                 world.expectWritten(DatabaseEvent.HandoffPostponed.class).reason());
+
+        // The job is due again when its run ends, but the handoff comes first.
+        world.database.tell(new Database.JobsDue(world.clock.instant(), world.replies.getRef()));
+        world.accepted();
+        long order = world.generation
+                .expectMessageClass(GenerationCommand.RunJobs.class)
+                .number();
+        world.report(new GenerationEvent.Jobs(
+                2, 2, order, false, JobSchedulerTest.report(world, Duration.ZERO, List.of(), List.of())));
+        world.timePasses(Duration.ofMillis(100));
+        followed(3);
+        world.generation.expectMessage(GenerationCommand.PrepareHandOver.INSTANCE);
     }
 
     @Test

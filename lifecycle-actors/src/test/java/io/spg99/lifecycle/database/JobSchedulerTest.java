@@ -199,6 +199,15 @@ class JobSchedulerTest {
     }
 
     @Test
+    void givenANodeOfAnOlderRelease_whenASessionWaitsToCreateTheExtension_thenItIsNotReleased() {
+        world.wake(2);
+        world.hasOlderNode.set(true);
+        send(report(world, HOUR, List.of(), List.of()), true);
+        assertWriterHearsNothing();
+        assertEquals(List.of(), world.catalog.nextJobs);
+    }
+
+    @Test
     void givenALostWriter_whenItMayHaveChangedJobs_thenTheCatalogCountsThemAsDue() {
         world.wake(2);
         world.ended(2, "crashed");
@@ -243,6 +252,7 @@ class JobSchedulerTest {
 
     @Test
     void givenJobsThatAreOff_whenTheyAreDueAndLaterTurnedOn_thenOnlyTimesFromThenOnCount() {
+        world.catalog.nextJobs.add(Optional.of(Instant.EPOCH));
         change(JobSetting.turnedOff(Samples.TUNABLES));
         due();
         assertTrue(world.started.isEmpty());

@@ -149,7 +149,15 @@ final class World {
     /** Whether other databases of the node wait for their start. */
     final AtomicBoolean clientsWait = new AtomicBoolean();
 
-    final SchedulerServices scheduler = SchedulerServices.of(1, clientsWait::get, meters);
+    final AtomicBoolean hasOlderNode = new AtomicBoolean();
+
+    final SchedulerServices scheduler = SchedulerServices.of(
+            1,
+            clientsWait::get,
+            () -> hasOlderNode.get()
+                    ? CompletableFuture.failedStage(new IllegalStateException("an older node"))
+                    : CompletableFuture.completedStage(true),
+            meters);
 
     final AtomicReference<DatabaseTimings> timings;
 
@@ -770,6 +778,11 @@ final class World {
             }
             nextJobs.add(time);
             return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Boolean> hasJobs(List<String> databaseIds) {
+            return CompletableFuture.completedStage(!nextJobs.isEmpty());
         }
 
         @Override

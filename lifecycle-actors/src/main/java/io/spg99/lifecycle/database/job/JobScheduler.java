@@ -4,6 +4,7 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.job.JobReport;
 import io.spg99.gateway.pool.PoolsCommand;
+import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.InternalMessage;
 import io.spg99.lifecycle.database.Lifecycle;
@@ -12,6 +13,7 @@ import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.StopCause;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.scaling.Handoff;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
@@ -124,8 +126,19 @@ public final class JobScheduler {
             }
         }
         if (isOn(after) && !isOn(before)) {
-            onDue(actor.now());
+            lookIfCatalogHasJobs();
         }
+    }
+
+    /** The catalog's next round would do this too, up to a minute later. */
+    private void lookIfCatalogHasJobs() {
+        ActorRef<Database.Command> self = actor.context().getSelf();
+        Outcome.attempt(() -> actor.services().catalog().hasJobs(List.of(actor.id())))
+                .thenAccept(has -> {
+                    if (has) {
+                        self.tell(new InternalMessage.Elapsed(Timer.JOBS_ON));
+                    }
+                });
     }
 
     /** After a stop, only the catalog's time wakes the database. So a job in seconds does not undo a request at once. */
@@ -169,7 +182,9 @@ public final class JobScheduler {
         }
         if (!awaitsAnswer) {
             actor.timers().cancel(Timer.JOBS);
-            report.claimIn().filter(any -> on && database.lifecycle() != Lifecycle.STOPPING).ifPresent(this::claimIn);
+            report.claimIn()
+                    .filter(any -> on && database.lifecycle() != Lifecycle.STOPPING)
+                    .ifPresent(this::claimIn);
         }
         update(database);
     }
@@ -193,6 +208,7 @@ public final class JobScheduler {
         if (!isOn(database) || database.isHidden()) {
             due = Optional.empty();
         }
+        handoff.onJobs(busyJob());
         boolean held = stopping.isLeaving() || TimelineFacts.isBeingReplaced(database, actor.services());
         if (due.isPresent() && !held && database.isAsleep()) {
             wakeInTurn(database, due.get());
@@ -211,9 +227,7 @@ public final class JobScheduler {
                     new GenerationCommand.RunJobs(orders, database.jobsOnSince().orElse(database.createdAt())));
             actor.timers().start(Timer.JOBS, ANSWER_LIMIT);
         }
-        handoff.onJobs(running().stream()
-                .findFirst()
-                .or(() -> Optional.of("a scheduled job").filter(any -> awaitsAnswer)));
+        handoff.onJobs(busyJob());
         boolean keptAwake = demand.hasJobs();
         demand.onJobs(isOn(database) ? causes() : runningCauses());
         if (keptAwake && !demand.hasJobs() && demand.isOnlyForJobs()) {
@@ -236,6 +250,12 @@ public final class JobScheduler {
 
     private List<String> running() {
         return last.map(JobReport::running).orElse(List.of());
+    }
+
+    private Optional<String> busyJob() {
+        return running().stream()
+                .findFirst()
+                .or(() -> Optional.of("a scheduled job").filter(any -> awaitsAnswer));
     }
 
     private List<String> runningCauses() {

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.job;
 
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.storage.thread.Delay;
@@ -10,6 +11,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
@@ -21,7 +23,9 @@ final class JobTime {
     private static final Delay RETRIES = Delay.growing(Duration.ofSeconds(1), Duration.ofSeconds(10));
     private static final Duration RETRY_LIMIT = Duration.ofHours(1);
 
-    private record Write(int generation, Optional<Instant> minute, CompletableFuture<Done> done) {}
+    private record Entry(int generation, Optional<Instant> minute, boolean readable, boolean awaited) {}
+
+    private record Write(Entry entry, CompletableFuture<Done> done) {}
 
     private final DatabaseContext actor;
 
@@ -35,20 +39,30 @@ final class JobTime {
     }
 
     CompletableFuture<Done> save(GenerationEvent.Jobs event) {
-        Optional<Instant> minute = event.report().next().map(time -> time.truncatedTo(ChronoUnit.MINUTES));
-        Write write = last.filter(same -> same.generation() == event.generation()
-                        && same.minute().equals(minute)
-                        && !same.done().isCompletedExceptionally())
+        Entry entry = new Entry(
+                event.generation(),
+                event.report().next().map(time -> time.truncatedTo(ChronoUnit.MINUTES)),
+                event.report().problem().isEmpty(),
+                event.awaited());
+        Write write = last.filter(
+                        same -> same.entry().equals(entry) && !same.done().isCompletedExceptionally())
                 .orElseGet(() -> new Write(
-                        event.generation(),
-                        minute,
-                        Outcome.attempt(() -> actor.services()
-                                        .catalog()
-                                        .nextJob(actor.id(), event.generation(), event.number(), minute))
-                                .toCompletableFuture()));
+                        entry,
+                        Outcome.attempt(() -> write(entry, event.number())).toCompletableFuture()));
         last = Optional.of(write);
         lastWrite = write.done();
         return lastWrite;
+    }
+
+    /** A session waits for the report before it creates the extension, so that is where older nodes are kept out. */
+    private CompletionStage<Done> write(Entry entry, long report) {
+        DatabaseCatalog catalog = actor.services().catalog();
+        CompletionStage<?> allowed = entry.awaited()
+                ? actor.services().scheduler().requireFormat().get()
+                : CompletableFuture.completedStage(Done.getInstance());
+        return allowed.thenCompose(done -> entry.readable()
+                ? catalog.nextJob(actor.id(), entry.generation(), report, entry.minute())
+                : catalog.jobsUnreadable(actor.id(), entry.generation(), report));
     }
 
     /** Somebody else has marked the jobs as due in the catalog. */

@@ -54,6 +54,8 @@ public enum Timer {
     EXPIRY,
     /** A scheduled job is due, or the writer has not answered the request to run it. */
     JOBS,
+    /** Jobs were turned on, and the catalog counts them as due. */
+    JOBS_ON,
     /** The wake for a job may have its turn now. */
     JOB_WAKE,
     /** The wake for a job has held up those of other databases for long enough. */

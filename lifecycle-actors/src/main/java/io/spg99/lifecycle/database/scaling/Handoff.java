@@ -108,6 +108,9 @@ public final class Handoff {
     /** The time that a candidate that has caught up gets to accept read-only connections. */
     private static final Duration READABLE_LIMIT = Duration.ofSeconds(1);
 
+    /** The time that a handoff gets to begin its freeze after a job that it has waited for. */
+    private static final Duration GAP = Duration.ofSeconds(5);
+
     /** The candidate was told where to begin. */
     private boolean recovering;
 
@@ -155,6 +158,12 @@ public final class Handoff {
     /** A scheduled job that the writer is running or claiming. */
     private Optional<String> job = Optional.empty();
 
+    /** The last postponement was for a job. */
+    private boolean waitsForJob;
+
+    /** Until then no job begins, because the handoff is about to use the gap between two runs. */
+    private Instant gapEnd = Instant.MIN;
+
     public Handoff(DatabaseContext actor, Computes computes, PoolsChild pools, QuorumChild quorum, MoveRequest move) {
         this.move = move;
         this.actor = actor;
@@ -180,6 +189,8 @@ public final class Handoff {
         }
         departure = Departure.NONE;
         forMove = false;
+        waitsForJob = false;
+        gapEnd = Instant.MIN;
         room.forget();
         recovering = false;
         announced = false;
@@ -371,7 +382,9 @@ public final class Handoff {
         readying = false;
         actor.timers().cancel(HandoffTimer.ANSWER);
         if (job.isPresent() && !move.isUrgent(database.generation())) {
-            return postpone("waiting for " + job.get() + ", which is running");
+            Step postponed = postpone("waiting for " + job.get() + ", which is running");
+            waitsForJob = true;
+            return postponed;
         }
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
@@ -389,13 +402,24 @@ public final class Handoff {
         return freeze(forMove ? MoveRequest.LEAVE_DRAIN : timings.drainLimit());
     }
 
+    /** A job that takes longer than its period would begin again at once, and never leave a gap. */
     public void onJobs(Optional<String> running) {
         job = running;
+        if (waitsForJob && running.isEmpty()) {
+            waitsForJob = false;
+            gapEnd = actor.now().plus(GAP);
+            if (waiting) {
+                actor.timers().start(HandoffTimer.RETRY, Duration.ZERO);
+            }
+        }
     }
 
     /** Returns true from the moment in which the writer prepares its last commit. No job may begin then. */
     public boolean isImminent(Existing database) {
-        return readying || awaitsLeave() || database.scaleState().frozen();
+        return readying
+                || actor.now().isBefore(gapEnd)
+                || awaitsLeave()
+                || database.scaleState().frozen();
     }
 
     /** Returns true if the handoff continues when sharding tells the actor to leave. */
@@ -469,6 +493,7 @@ public final class Handoff {
         actor.timers().cancel(HandoffTimer.DRAIN);
         readying = false;
         waiting = true;
+        waitsForJob = false;
         freezes++;
         metrics.ended("postponed");
         Duration wait = timings.retry(forMove ? 1 : freezes);

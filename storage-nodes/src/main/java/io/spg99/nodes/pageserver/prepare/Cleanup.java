@@ -37,6 +37,7 @@ final class Cleanup {
 
     /** @param needsViews if false, a materialized view that cannot be refreshed stays unpopulated */
     static void run(PrivateDatabase database, boolean needsViews) throws IOException, SQLException {
+        RowRemoval.removeRunsOfJobs(database);
         database.execute(
                 "DELETE FROM pg_statistic; DELETE FROM pg_statistic_ext_data; SELECT pg_stat_force_next_flush()");
         List<String> views = database.column(VIEWS);

@@ -4,11 +4,15 @@ import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
 
-/** Empties a schema-only branch. The tables of extensions belong to the superuser, and keep their rows. */
+/** Empties a schema-only branch. The tables of extensions keep their rows. All but pg_cron's belong to the superuser. */
 final class RowRemoval {
 
+    private static final String OF_CRON = """
+            c.oid IN (SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
+                      WHERE classid = 'pg_class'::regclass AND deptype = 'e' AND extname = 'pg_cron')""";
+
     private static final String OF_TENANT =
-            "relpersistence <> 't' AND relowner NOT IN (SELECT oid FROM pg_authid WHERE rolsuper)";
+            "relpersistence <> 't' AND relowner NOT IN (SELECT oid FROM pg_authid WHERE rolsuper) AND NOT " + OF_CRON;
 
     /** A partitioned table must be named for its foreign keys. It has none if a partition is on another server. */
     private static final String TABLES = """
@@ -21,7 +25,7 @@ final class RowRemoval {
             RETURNING format('UPDATE pg_trigger SET tgenabled = %L WHERE oid = %s', was.tgenabled, t.oid)""";
 
     private static final String RESTART_SEQUENCES =
-            "SELECT count(setval(seqrelid, seqstart, false)) FROM pg_sequence JOIN pg_class ON oid = seqrelid WHERE "
+            "SELECT count(setval(seqrelid, seqstart, false)) FROM pg_sequence JOIN pg_class c ON oid = seqrelid WHERE "
                     + OF_TENANT;
 
     /** Each large object takes a lock until the commit. */
@@ -36,10 +40,22 @@ final class RowRemoval {
     private RowRemoval() {}
 
     static void run(PrivateDatabase database) throws IOException, SQLException {
-        List<String> tables = database.column("SELECT oid::regclass " + TABLES);
+        truncate(database, TABLES);
+        database.execute(RESTART_SEQUENCES);
+        database.execute(UNLINK_LARGE_OBJECTS);
+    }
+
+    /** The message of a failed run can quote rows that a script has masked. */
+    static void removeRunsOfJobs(PrivateDatabase database) throws IOException, SQLException {
+        truncate(database, "FROM pg_class c WHERE relname = 'job_run_details' AND " + OF_CRON);
+    }
+
+    /** @param from a FROM clause that selects rows of {@code pg_class} */
+    private static void truncate(PrivateDatabase database, String from) throws IOException, SQLException {
+        List<String> tables = database.column("SELECT oid::regclass " + from);
         if (!tables.isEmpty()) {
             List<String> targets =
-                    database.column("SELECT CASE relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || oid::regclass " + TABLES);
+                    database.column("SELECT CASE relkind WHEN 'r' THEN 'ONLY ' ELSE '' END || oid::regclass " + from);
             List<String> enableTriggers = database.column(DISABLE_TRIGGERS);
             database.maintain(session -> {
                 database.execute(
@@ -50,7 +66,5 @@ final class RowRemoval {
             });
             database.execute(String.join(";", enableTriggers));
         }
-        database.execute(RESTART_SEQUENCES);
-        database.execute(UNLINK_LARGE_OBJECTS);
     }
 }

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
@@ -67,7 +68,7 @@ public final class TemporaryBranches {
         Profile size = parent.view().map(DatabaseView::size).orElse(of.size());
         String id = secrets.id();
         String prefix = of.name().substring(0, Math.min(of.name().length(), PREFIX_LENGTH));
-        Tunables tunables = new Tunables(LIFETIME, false, size, size, PoolMode.SESSION);
+        Tunables tunables = JobSetting.turnedOff(new Tunables(LIFETIME, false, size, size, PoolMode.SESSION));
         for (DatabaseSetting fixed : List.of(DatabaseSetting.LOCALE, DatabaseSetting.LC_CTYPE)) {
             tunables = StoredSettings.with(
                     tunables, fixed, fixed.valueIn(of.tunables().more()));

@@ -61,7 +61,7 @@ final class AuditRecorder {
     /** {@code /sql} is left out because it takes a database's password: it is a client connection by other means. */
     static boolean isRecorded(Route route) {
         return route.method().equals(HttpMethods.GET)
-                ? route.pattern().endsWith("/credentials")
+                ? route.pattern().endsWith("/credentials") || route.pattern().startsWith(ScheduledJobRoutes.JOBS)
                 : !route.pattern().equals("/sql");
     }
 

@@ -122,6 +122,7 @@ public final class HttpApi {
                         new ImportRoutes(services.catalog()).routes(),
                         new TableRestoreRoutes(services, sql).routes(),
                         new DiffRoutes(services, sql, config).routes(),
+                        new ScheduledJobRoutes(services, settings, sql).routes(),
                         new IntegrityRoutes(services.catalog()).routes(),
                         new LogRoutes(services.catalog(), streams).routes(),
                         new NodeRoutes(

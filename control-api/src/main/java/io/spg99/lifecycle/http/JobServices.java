@@ -9,11 +9,13 @@ import io.spg99.lifecycle.job.OwnerSession;
 import io.spg99.lifecycle.job.TemporaryBranches;
 import io.spg99.lifecycle.operation.OwnerSessions;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.lifecycle.sql.ReadOnlyMode;
 import io.spg99.lifecycle.sql.SqlLogin;
 import java.net.InetAddress;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 
 /** Runs the jobs that need a session of a tenant's user, such as schema diffs and table restores. */
 final class JobServices implements OwnerSessions {
@@ -43,11 +45,21 @@ final class JobServices implements OwnerSessions {
     @Override
     public <T> CompletableFuture<T> run(
             Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
-        return start(client, tenant, tunnel -> {
+        return start(client, tenant, inSession(database, work));
+    }
+
+    /** The same in a session that no function or view of the database can make writable. */
+    <T> CompletableFuture<T> read(
+            Tenant tenant, String database, Optional<InetAddress> client, OwnerSessions.Work<T> work) {
+        return start(client, tenant, ReadOnlyMode::requestIn, inSession(database, work));
+    }
+
+    private static <T> TunnelWork<T> inSession(String database, OwnerSessions.Work<T> work) {
+        return tunnel -> {
             try (OwnerSession session = OwnerSession.open(tunnel, database)) {
                 return work.run(session);
             }
-        });
+        };
     }
 
     /**
@@ -56,10 +68,15 @@ final class JobServices implements OwnerSessions {
      * @throws Refused if too many jobs wait
      */
     <T> CompletableFuture<T> start(Optional<InetAddress> client, Tenant tenant, TunnelWork<T> work) {
+        return start(client, tenant, UnaryOperator.identity(), work);
+    }
+
+    private <T> CompletableFuture<T> start(
+            Optional<InetAddress> client, Tenant tenant, UnaryOperator<SqlLogin> mode, TunnelWork<T> work) {
         CompletableFuture<Boolean> ended = new CompletableFuture<>();
         CompletableFuture<T> result = jobs.submit(tenant.id(), () -> {
                     GatewayTunnel tunnel =
-                            new GatewayTunnel(sql.runner().system(), sql.runner(), login(client, tenant));
+                            new GatewayTunnel(sql.runner().system(), sql.runner(), mode.apply(login(client, tenant)));
                     // An interrupt does not end a wait for a statement, but the end of its connection does.
                     ended.thenRun(tunnel::close);
                     return work.run(tunnel);

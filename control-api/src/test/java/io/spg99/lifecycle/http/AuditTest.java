@@ -262,7 +262,8 @@ class AuditTest {
      * Gateway here, so the routes that run SQL get a key that they refuse. {@code AuditIT} lets them run.
      */
     private static void plantEverywhere(Route route) {
-        TestApi caller = key("{'name':'planter','scope':'global'" + (route.isRaw() ? "" : "," + ALL) + "}");
+        boolean runsSql = route.isRaw() || route.pattern().startsWith(ScheduledJobRoutes.JOBS);
+        TestApi caller = key("{'name':'planter','scope':'global'" + (runsSql ? "" : "," + ALL) + "}");
         Map<String, String> existing = Map.of("tenant", "secrets", "database", "app");
         Pattern part = Pattern.compile("\\{(\\w+)}");
         String pattern = route.pattern();

@@ -73,6 +73,7 @@ class KeysTest {
                 .replace("{point}", "v1")
                 .replace("{operation}", "1")
                 .replace("{client}", "1")
+                .replace("{job}", "1")
                 .replace("{query}", "1");
     }
 
@@ -88,7 +89,7 @@ class KeysTest {
             TestApi.Answer answer = reader.send(route.method().value(), path(route, "looked_at"), "{}");
             boolean looks = route.method().value().equals("GET")
                     && !route.pattern()
-                            .matches(".*(credentials|required-script|rotation|timelines|diff|table-restores).*");
+                            .matches(".*(credentials|required-script|rotation|timelines|diff|jobs|table-restores).*");
             // There is no such restore point or operation.
             int allowed = route.pattern().matches(".*\\{(point|operation)}") ? 404 : 200;
             assertEquals(looks ? allowed : 403, answer.status(), () -> request + " -> " + answer.body());

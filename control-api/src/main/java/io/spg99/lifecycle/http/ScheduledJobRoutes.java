@@ -1,0 +1,137 @@
+package io.spg99.lifecycle.http;
+
+import io.spg99.lifecycle.catalog.Catalog;
+import io.spg99.lifecycle.catalog.Page;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.job.CronTables;
+import io.spg99.lifecycle.job.OwnerSession;
+import io.spg99.lifecycle.model.JobSetting;
+import io.spg99.lifecycle.operation.Found;
+import io.spg99.lifecycle.operation.Refused;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+
+/**
+ * Shows a database's scheduled jobs and their runs. It reads them by SQL, which wakes the database. Commands and error
+ * messages can hold passwords and rows, so a key needs the same right as for SQL.
+ */
+final class ScheduledJobRoutes {
+
+    static final String JOBS = "/v2/tenants/{tenant}/dbs/{database}/jobs";
+
+    private static final int DEFAULT_JOBS = 100;
+
+    private interface Reading {
+        HttpResponse answer(Found database, OwnerSession session) throws SQLException;
+    }
+
+    private final Catalog catalog;
+    private final JobServices sessions;
+    private final Duration timeLimit;
+
+    ScheduledJobRoutes(ApiServices services, ApiSettings settings, SqlRoutes sql) {
+        this.catalog = services.catalog();
+        this.sessions = new JobServices(services, sql, "spg99_list_jobs");
+        this.timeLimit = settings.requestTimeout();
+    }
+
+    List<Route> routes() {
+        return List.of(
+                Route.get(JOBS, this::list).needs(Permission.CAN_CREATE_DB).query("limit", "offset"),
+                Route.get(JOBS + "/{job}/runs", this::runs)
+                        .needs(Permission.CAN_CREATE_DB)
+                        .query("limit", "before"));
+    }
+
+    private CompletionStage<HttpResponse> list(ApiRequest request) {
+        int limit = (int) request.number("limit", DEFAULT_JOBS, 1, ApiRequest.MAX_LIMIT);
+        long offset = request.offset();
+        return read(request, (database, session) -> {
+            boolean enabled = JobSetting.isOn(database.row().shown().more());
+            Optional<CronTables> tables = CronTables.of(session);
+            Page<CronTables.Job> page =
+                    tables.isPresent() ? tables.get().jobs(limit, offset) : new Page<>(List.of(), 0);
+            Map<String, Object> json = new LinkedHashMap<>();
+            json.put("enabled", enabled);
+            json.put("installed", tables.isPresent());
+            json.put("time_zone", CronTables.timeZone(session));
+            json.put("items", page.map(job -> json(job, enabled)).items());
+            json.put("total", page.total());
+            json.put("limit", limit);
+            json.put("offset", offset);
+            return Responses.ok(json);
+        });
+    }
+
+    private CompletionStage<HttpResponse> runs(ApiRequest request) {
+        int limit = request.limit();
+        long before = request.number("before", Long.MAX_VALUE, 1, Long.MAX_VALUE);
+        long job = jobId(request.path("job"));
+        return read(request, (database, session) -> {
+            CronTables tables = CronTables.of(session).orElseThrow(ScheduledJobRoutes::noJob);
+            List<CronTables.Run> runs = tables.runs(job, before, limit);
+            if (runs.isEmpty() && !tables.knows(job)) {
+                throw noJob();
+            }
+            return Responses.items(runs.stream().map(ScheduledJobRoutes::json).toList(), limit);
+        });
+    }
+
+    private static long jobId(String text) {
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw noJob();
+        }
+    }
+
+    private static Refused noJob() {
+        return Refused.missing("job", "there is no job with this ID: GET …/jobs lists the jobs");
+    }
+
+    private CompletionStage<HttpResponse> read(ApiRequest request, Reading reading) {
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found -> sessions.read(
+                                found.tenant(),
+                                found.row().spec().name(),
+                                request.address(),
+                                session -> reading.answer(found, session))
+                        .orTimeout(timeLimit.toMillis(), TimeUnit.MILLISECONDS)
+                        .exceptionally(failure -> {
+                            throw failure instanceof TimeoutException
+                                    ? ApiError.timeout("the jobs were not read within the time limit: try again")
+                                    : JobServices.error(failure);
+                        }));
+    }
+
+    private static Map<String, Object> json(CronTables.Job job, boolean enabled) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", job.id());
+        json.put("name", job.name());
+        json.put("schedule", job.schedule());
+        json.put("command", job.command());
+        json.put("role", job.role());
+        json.put("active", job.active());
+        json.put("next_at", job.nextAt().filter(time -> enabled && job.active()));
+        json.put("last_run", job.lastRun().map(ScheduledJobRoutes::json));
+        return json;
+    }
+
+    private static Map<String, Object> json(CronTables.Run run) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("id", run.id());
+        json.put("status", run.status());
+        json.put("message", run.message());
+        json.put("started_at", run.startedAt());
+        json.put("ended_at", run.endedAt());
+        return json;
+    }
+}

@@ -80,6 +80,9 @@ final class BranchCommands {
                                 parent,
                                 moment.resolved(branch.get("branched_at")));
         call.say("%s. 'spg99 dsn %s' prints its connection string.".formatted(done, name));
+        made.items("losses").stream()
+                .filter(loss -> loss.text("kind").equals("jobs"))
+                .forEach(loss -> call.say(loss.text("message")));
         BroughtBack.sentences(branch).forEach(call::say);
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;

@@ -41,6 +41,7 @@ final class DatabaseSummary {
             HistoryRetention.FIELD,
             "archive_lag_seconds",
             "last_used_at",
+            "next_job_at",
             PostgresOptions.VERSION);
 
     private static final String AWAKE_BECAUSE = "awake_because";

@@ -103,12 +103,15 @@ final class Events {
         output.next(Cells.plain(line), event);
     }
 
-    /** Describes a state change or an operation. */
+    /** Describes a state change, an operation, or what has become of a job. */
     private static String what(Json event) {
         if (event.has("operation")) {
             return "%s by %s".formatted(event.text("operation"), event.text("by"));
         }
         String reason = event.text("reason");
-        return event.text("from") + " -> " + event.text("to") + (reason.isEmpty() ? "" : "  (" + reason + ")");
+        String change = event.text("kind").equals("job")
+                ? "job " + event.text("to")
+                : event.text("from") + " -> " + event.text("to");
+        return change + (reason.isEmpty() ? "" : "  (" + reason + ")");
     }
 }

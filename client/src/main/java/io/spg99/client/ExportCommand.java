@@ -33,8 +33,8 @@ final class ExportCommand {
                     moment.resolved(branch.create(moment, ExportBranch.RENEWAL).get("branched_at"));
             // The moment can be on another version than the database is now.
             Endpoint server = Dsn.of(call, branch.name(), Optional.empty()).endpoint();
-            Export.Result result =
-                    Export.run(ClientPrograms.forServer(call.environment(), server), server, file, progress);
+            Export.Result result = Export.run(
+                    ClientPrograms.forServer(call.environment(), server), server, name.database(), file, progress);
             long bytes = file.commit();
             progress.say("Wrote %s as of %s to %s, in pg_dump's custom format.".formatted(name, resolved, path));
             if (!result.unloggedTables().isEmpty()) {

@@ -3,6 +3,7 @@ package io.spg99.client;
 import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.Platform;
 import io.spg99.client.transfer.PostgresVersions;
+import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.Target;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.DatabaseSetting;
@@ -145,6 +146,11 @@ final class ImportApi implements Platform {
     @Override
     public Endpoint endpoint() {
         return Dsn.of(call).endpoint();
+    }
+
+    @Override
+    public void turnOnJobs(Progress progress) {
+        new ImportedJobs(call, progress).afterCutover();
     }
 
     @Override

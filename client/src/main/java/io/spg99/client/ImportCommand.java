@@ -54,6 +54,7 @@ final class ImportCommand {
             }
             Progress progress = progress(call.caller());
             Import.Result result = Import.run(source, platform, options, progress);
+            new ImportedJobs(call, progress).afterImport();
             printResult(call, progress, result, Duration.ofNanos(System.nanoTime() - began));
         } finally {
             clearStatus(call.caller());

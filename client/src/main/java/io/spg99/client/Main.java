@@ -39,6 +39,7 @@ public final class Main {
                         ProgramCommands.all().stream(),
                         Stream.of(Events.command(), AuditCommand.command(), ClientsCommand.command()),
                         MonitoringCommands.all().stream(),
+                        Stream.of(JobsCommand.command()),
                         KeyCommands.all().stream(),
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),

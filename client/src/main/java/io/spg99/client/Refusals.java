@@ -124,6 +124,10 @@ final class Refusals {
             return "query '%s' is not running: 'spg99 queries %s/%s --running' lists the running ones"
                     .formatted(parts.get(7), parts.get(3), parts.get(5));
         }
+        if (missing.equals("job") && parts.size() > 7) {
+            return "there is no job with the ID '%s': 'spg99 jobs %s/%s' lists the jobs"
+                    .formatted(parts.get(7), parts.get(3), parts.get(5));
+        }
         return message;
     }
 }

@@ -24,6 +24,10 @@ final class SettingOptions {
     static Command addTo(Command command) {
         Command result = command;
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
+            // In 'db import', --jobs has always been the number of tables that are copied at a time.
+            if (command.find(name(setting)).isPresent()) {
+                continue;
+            }
             String value = placeholder(setting.type());
             // Help and completion offer the words of such an option.
             String reset = value.contains("|") ? "|" + DatabaseSetting.RESET : "";
@@ -44,7 +48,10 @@ final class SettingOptions {
     static Json read(Call call) {
         Json body = Json.object();
         for (DatabaseSetting setting : DatabaseSetting.ALL) {
-            call.value(name(setting)).ifPresent(text -> body.with(setting.field(), value(call, setting, text)));
+            call.value(name(setting))
+                    .filter(text -> setting != DatabaseSetting.JOBS
+                            || !call.command().name().equals("db import"))
+                    .ifPresent(text -> body.with(setting.field(), value(call, setting, text)));
         }
         return body;
     }

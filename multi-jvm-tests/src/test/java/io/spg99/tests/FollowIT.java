@@ -92,6 +92,7 @@ class FollowIT {
             Process load = load(source);
             assertContains(follow(source, NAME).good().out(), "is following", "Lag: ");
             assertThrows(SQLException.class, () -> cli.connect(NAME), "applications stay out until the cutover");
+            assertEquals("false", cli.show(NAME).path("jobs").asText());
 
             String id = cli.show(NAME).get("id").asText();
             ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), id))
@@ -113,6 +114,7 @@ class FollowIT {
 
             assertEquals(cli.run("dsn", cli.name(NAME)).good().out(), moved.out());
             assertContains(moved.err(), "first copy: public.scratch.", "first copy: public.answer.");
+            assertTrue(cli.show(NAME).path("jobs").asBoolean());
             assertEquals(List.of(), leftAt(source, NAME));
             assertMoved(source);
             ledger.at(dev.jdbcUrl(NAME) + "&user=" + dev.user() + "&password=" + dev.password())

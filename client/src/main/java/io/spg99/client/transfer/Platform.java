@@ -47,6 +47,9 @@ public interface Platform {
     /** Returns the owner's login at the Gateway. */
     Endpoint endpoint();
 
+    /** Turns on the database's scheduled jobs, which are off during an import. It reports a failure, and throws none. */
+    default void turnOnJobs(Progress progress) {}
+
     /**
      * Fails if the database of this name now has another ID.
      *

@@ -22,6 +22,9 @@ import java.util.stream.Collectors;
  */
 record ServerSettings(List<Setting> settings, Money money) {
 
+    /** The time zone of pg_cron's schedules. It is a setting of the server there, and of the database here. */
+    static final String JOBS_ZONE = "cron.timezone";
+
     /** The names, in lower case, with their values in a new database. */
     private static final Map<String, String> DEFAULTS = Map.ofEntries(
             Map.entry("timezone", "UTC"),
@@ -52,6 +55,7 @@ record ServerSettings(List<Setting> settings, Money money) {
             Map.entry("pg_trgm.similarity_threshold", "0.3"),
             Map.entry("pg_trgm.word_similarity_threshold", "0.6"),
             Map.entry("pg_trgm.strict_word_similarity_threshold", "0.5"),
+            Map.entry(JOBS_ZONE, "GMT"),
             Map.entry("hnsw.ef_search", "40"),
             Map.entry("ivfflat.probes", "1"));
 
@@ -90,6 +94,10 @@ record ServerSettings(List<Setting> settings, Money money) {
         }
         Set<String> names = new TreeSet<>(DEFAULTS.keySet());
         names.addAll(Sql.strings(source, READ_BY_OBJECTS));
+        // pg_cron refuses to show its parameters to a user without pg_read_all_settings.
+        if (Sql.number(source, "SELECT count(*) FROM pg_settings WHERE name = ?", JOBS_ZONE) == 0) {
+            names.remove(JOBS_ZONE);
+        }
         files.keySet().stream().filter(name -> name.contains(".")).forEach(names::add);
         List<List<String>> rows = programs.query(endpoint, query(names), 3);
         List<Setting> settings = new ArrayList<>();

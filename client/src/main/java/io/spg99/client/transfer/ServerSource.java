@@ -23,6 +23,7 @@ public final class ServerSource implements Source {
     private final List<Table> tables;
     private final List<String> unloggedParents;
     private final SourceCheck check;
+    private final Optional<SourceJobs> jobs;
     private final boolean hasColumnVersions;
     private final List<Finding> findings = new ArrayList<>();
     private @Nullable ClientPrograms programs;
@@ -58,6 +59,8 @@ public final class ServerSource implements Source {
             roles = outsideDump.roles();
             tables = Table.all(connection, options);
             check = new SourceCheck(connection, options, roles);
+            jobs = SourceJobs.of(connection, options);
+            jobs.ifPresent(found -> findings.addAll(found.findings()));
             hasColumnVersions = Sql.number(connection, ColumnVersions.ARE_STORED) > 0;
             findings.addAll(roles.findings());
             findings.addAll(outsideDump.settings().refused(connection));
@@ -192,6 +195,7 @@ public final class ServerSource implements Source {
             throw new IllegalStateException("the source is not prepared");
         }
         outsideDump.settings().applyBeforeLoad(target, roles);
+        jobs.ifPresent(found -> found.beforeLoad(target));
         Path archive;
         try {
             archive = begun.archive().join();
@@ -209,6 +213,7 @@ public final class ServerSource implements Source {
         }
         new Restore(programs(), archive, options, outsideDump.money()).run(target, roles, bytes(), progress);
         close();
+        jobs.ifPresent(found -> found.afterLoad(target, roles, progress));
         outsideDump.properties().apply(target, roles);
         outsideDump.settings().apply(target, roles, progress);
         return Optional.of(counts);

@@ -107,6 +107,10 @@ final class SourceCheck {
                         AND o.type <> 'rule')
             ORDER BY 1""";
 
+    private static final String UNREADABLE = """
+            CASE WHEN c.relkind IN ('r', 'p', 'S') THEN NOT has_schema_privilege(n.oid, 'USAGE')
+                OR NOT has_table_privilege(c.oid, 'SELECT') OR row_security_active(c.oid) END""";
+
     private static final String UNREADABLE_LARGE_OBJECTS = """
             SELECT oid FROM pg_largeobject_metadata WHERE NOT pg_has_role(lomowner, 'USAGE')
                 AND NOT EXISTS (SELECT FROM aclexplode(lomacl) WHERE privilege_type = 'SELECT'
@@ -198,6 +202,15 @@ final class SourceCheck {
             """.formatted(options.copiedSchema(), Sql.outsideExtensions("pg_class", "c.oid"), condition));
     }
 
+    /** Returns the tables such as cron.job, which pg_dump copies for an extension, at which it would fail. */
+    static List<String> unreadableOfExtensions(Connection source, ImportOptions options) throws SQLException {
+        return Sql.strings(source, """
+            SELECT c.oid::regclass::text
+            FROM pg_extension JOIN pg_class c ON c.oid = ANY (extconfig) JOIN pg_namespace n ON n.oid = relnamespace
+            WHERE extname <> ALL (?) AND %s AND %s ORDER BY 1
+            """.formatted(options.copiedSchema(), UNREADABLE), options.excludedExtensions());
+    }
+
     private void checkExclusions() throws SQLException {
         findings.addAll(Finding.about(
                 Sql.strings(
@@ -279,11 +292,14 @@ final class SourceCheck {
     }
 
     private void checkAccess() throws SQLException {
-        List<String> unreadable = relations("""
-                CASE WHEN c.relkind IN ('r', 'p', 'S') THEN NOT has_schema_privilege(n.oid, 'USAGE')
-                    OR NOT has_table_privilege(c.oid, 'SELECT') OR row_security_active(c.oid) END""");
         findings.addAll(Finding.about(
-                unreadable,
+                unreadableOfExtensions(source, options),
+                BLOCKER,
+                "access",
+                "The source's user cannot read all rows of these tables and sequences of extensions",
+                "Log in as a role that may read them and that no policy limits, or use --exclude-extension."));
+        findings.addAll(Finding.about(
+                relations(UNREADABLE),
                 BLOCKER,
                 "access",
                 "The source's user cannot read all rows of these tables and sequences",

@@ -166,7 +166,7 @@ public record StoredSettings(List<Setting> settings) {
     List<Finding> refused(Connection source) throws SQLException {
         List<String> refused = Sql.strings(source, """
                 SELECT lower(name) FROM pg_settings WHERE context <> 'user'
-                AND name NOT IN ('log_min_duration_statement', 'session_replication_role')""");
+                AND name NOT IN ('log_min_duration_statement', 'session_replication_role', 'cron.timezone')""");
         return Finding.about(
                 settings.stream()
                         .filter(setting -> refused.contains(setting.key()))

@@ -12,6 +12,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The version, the extensions, the collations and the locale that a new database has. */
 public final class TargetFacts {
@@ -19,7 +21,7 @@ public final class TargetFacts {
     /** They only connect a database to its provider's platform, and no import copies them. */
     public static final Set<String> PROVIDER_EXTENSIONS = Set.of("neon", "neon_utils", "rds_tools");
 
-    /** What the owner can create on every build. */
+    /** Those of PostgreSQL's own extensions that the owner can create on every build. */
     public static final Set<String> CONTRIB = words("""
             amcheck autoinc bloom btree_gin btree_gist citext cube dblink dict_int dict_xsyn earthdistance fuzzystrmatch
             hstore insert_username intagg intarray isn lo ltree moddatetime pg_buffercache pg_freespacemap pg_prewarm
@@ -30,7 +32,7 @@ public final class TargetFacts {
 
     /** They reach the server's files or processes, or need a background worker or a service of their provider. */
     private static final Set<String> NEVER = words("""
-            adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_cron pg_net
+            adminpack file_fdw pageinspect pg_surgery pg_walinspect plperlu plpython3u pltclu pg_net
             pglogical pgsodium supabase_vault pg_graphql citus aws_commons aws_s3 aws_lambda
             pg_logicalinspect""");
 
@@ -79,7 +81,7 @@ public final class TargetFacts {
     public static TargetFacts assumed(String locale, int major) {
         return new TargetFacts(
                 false,
-                CONTRIB,
+                Stream.concat(CONTRIB.stream(), Stream.of(SourceJobs.EXTENSION)).collect(Collectors.toSet()),
                 name -> COLLATIONS.contains(name)
                         || name.endsWith("-x-icu")
                         || (name.equals("pg_unicode_fast") && major >= PostgresVersions.HAS_UNICODE_FAST),

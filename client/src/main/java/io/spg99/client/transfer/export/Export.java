@@ -5,6 +5,7 @@ import io.spg99.client.transfer.Endpoint;
 import io.spg99.client.transfer.ExportedRoles;
 import io.spg99.client.transfer.OwnerInheritance;
 import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.SourceJobs;
 import io.spg99.client.transfer.Sql;
 import io.spg99.client.transfer.TransferFailure;
 import java.sql.Connection;
@@ -42,9 +43,22 @@ public final class Export {
     private static final String FORCED_ROW_SECURITY =
             "SELECT oid::regclass::text FROM pg_class WHERE relforcerowsecurity";
 
+    private static final String BEGIN = "BEGIN ISOLATION LEVEL REPEATABLE READ";
+
+    /** The other rows came from a dump, and belong to other databases. */
+    private static final String OWN_JOBS = "(active OR jobid IN (SELECT jobid FROM cron.job_plan))";
+
+    private static final int ATTEMPTS = 10;
+
     private Export() {}
 
     public static Result run(ClientPrograms programs, Endpoint branch, NewFile file, Progress progress) {
+        return run(programs, branch, branch.database(), file, progress);
+    }
+
+    /** @param database the name of the branch's parent, which the dump's jobs get */
+    public static Result run(
+            ClientPrograms programs, Endpoint branch, String database, NewFile file, Progress progress) {
         try (Connection changes = branch.connect();
                 Connection before = branch.connect()) {
             // The owner's sessions can be set to begin as another role.
@@ -56,7 +70,7 @@ public final class Export {
             // A table's owner can have revoked its own right to read it.
             Sql.execute(changes, "GRANT pg_read_all_data TO CURRENT_USER WITH INHERIT TRUE");
             DumpedProperties.store(changes, branch, roles);
-            Sql.execute(before, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+            begin(changes, before, database);
             String snapshot = Sql.text(before, "SELECT pg_export_snapshot()");
             // pg_dump reads FORCE from the snapshot, while the server applies the table's present setting.
             for (String table : Sql.strings(changes, FORCED_ROW_SECURITY)) {
@@ -76,5 +90,28 @@ public final class Export {
         } catch (SQLException e) {
             throw TransferFailure.of("cannot read the temporary branch", e);
         }
+    }
+
+    /**
+     * Begins the dump's transaction, in which the jobs name the exported database. Stock pg_cron would otherwise run them
+     * in a database with the temporary branch's name. The agent puts that name back whenever it reads the jobs, which it
+     * does a few times after a wake or a change.
+     */
+    private static void begin(Connection changes, Connection before, String database) throws SQLException {
+        if (Sql.number(changes, "SELECT count(*) FROM pg_extension WHERE extname = ?", SourceJobs.EXTENSION) == 0) {
+            Sql.execute(before, BEGIN);
+            return;
+        }
+        Sql.execute(changes, "ALTER TABLE cron.job DISABLE TRIGGER USER");
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            Sql.strings(changes, "UPDATE cron.job SET database = ? WHERE " + OWN_JOBS + " RETURNING jobid", database);
+            Sql.execute(before, BEGIN);
+            if (Sql.number(before, "SELECT count(*) FROM cron.job WHERE database <> ? AND " + OWN_JOBS, database)
+                    == 0) {
+                return;
+            }
+            Sql.execute(before, "ROLLBACK");
+        }
+        throw new TransferFailure("the jobs of the temporary branch keep changing: run the export again");
     }
 }

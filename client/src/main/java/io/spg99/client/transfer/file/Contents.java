@@ -8,6 +8,7 @@ import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.PostgresVersions;
 import io.spg99.client.transfer.Roles;
+import io.spg99.client.transfer.SourceJobs;
 import io.spg99.client.transfer.StoredSettings;
 import io.spg99.client.transfer.StoredSettings.Setting;
 import io.spg99.client.transfer.TargetFacts;
@@ -35,6 +36,7 @@ final class Contents {
     private final PolicyRoles policyRoles = new PolicyRoles();
     private final SchemaUse schemas = new SchemaUse();
     private final MoneyText money = new MoneyText();
+    private final FileJobs jobs = new FileJobs();
     private final MissingObjects missing;
     private boolean hasObjects;
     private boolean hasDatabase;
@@ -83,14 +85,17 @@ final class Contents {
             missing.addLeftOut(statement);
         }
         check.add(statement);
+        jobs.add(statement);
         stopsPgRestore |= Treatment.stopsPgRestore(statement);
     }
 
     private void addCopy(Statement statement) throws IOException {
         MoneyText.Sample sample = money.sampleOf(statement);
+        FileJobs.Rows jobRows = jobs.rowsOf(statement);
         rows.addCopy(statement, script.copyRows((bytes, offset, length) -> {
             rowBytes += length;
             sample.write(bytes, offset, length);
+            jobRows.write(bytes, offset, length);
         }));
         sample.examine();
     }
@@ -130,6 +135,10 @@ final class Contents {
         return schemas.ofExtensionsOnly();
     }
 
+    Optional<SourceJobs> jobs() {
+        return jobs.found(options);
+    }
+
     FileCheck check() {
         return check;
     }
@@ -167,6 +176,7 @@ final class Contents {
             findings.addAll(missing.findings(schemas.runsCode()));
         }
         findings.addAll(money.findings(database.moneyLocale(), target));
+        jobs().ifPresent(found -> findings.addAll(found.findings()));
         serverVersion()
                 .filter(major -> major > target.major())
                 .ifPresent(major -> findings.add(new Finding(

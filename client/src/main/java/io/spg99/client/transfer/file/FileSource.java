@@ -81,6 +81,7 @@ public final class FileSource implements Source {
         Roles roles = found.roles();
         StoredSettings settings = found.settings(roles);
         settings.applyBeforeLoad(target, roles);
+        found.jobs().ifPresent(jobs -> jobs.beforeLoad(target));
         try {
             createSchemas(target, found.schemasToCreate());
             if (file.isParallelArchive()
@@ -91,6 +92,7 @@ public final class FileSource implements Source {
                 load(target, roles, progress);
             }
             close();
+            found.jobs().ifPresent(jobs -> jobs.afterLoad(target, roles, progress));
             try (Connection connection = target.connect()) {
                 Optional<RowCounts> counts = found.rows().expected(connection);
                 LaggingSequences.report(connection, progress);

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 final class MissingObjects {
 
     /** These extensions create a schema that their CREATE EXTENSION does not name. */
-    private static final Map<String, String> OWN_SCHEMAS = Map.of("pg_cron", "cron", "pg_net", "net");
+    static final Map<String, String> OWN_SCHEMAS = Map.of("pg_cron", "cron", "pg_net", "net");
 
     /** A string or a comment, which is skipped, or a name with an optional second part and parenthesis. */
     private static final Pattern WORD =

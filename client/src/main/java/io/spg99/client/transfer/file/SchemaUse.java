@@ -37,6 +37,7 @@ final class SchemaUse {
     private boolean runsCode;
 
     void add(Statement statement) {
+        Treatment.extension(statement).map(MissingObjects.OWN_SCHEMAS::get).ifPresent(created::add);
         if (statement.startsWith("CREATE SCHEMA")) {
             int name = statement.has(2, "IF NOT EXISTS") ? 5 : 2;
             created.add(statement.value(statement.has(name, "AUTHORIZATION") ? name + 1 : name));

@@ -79,6 +79,7 @@ public final class Following {
             } else if (database.status().get().equals(Target.FOLLOWING)) {
                 whileFollowing((target, subscription, link, notes) -> {
                             new Cutover(target, subscription, link, notes, progress).run(limit);
+                            platform.turnOnJobs(progress);
                             return clean(subscription, link.endpoint());
                         })
                         .ifPresent(progress::say);
@@ -120,6 +121,7 @@ public final class Following {
                         .formatted(platform.name()));
             }
             progress.say("The cutover has taken effect already, so only its cleanup remains.");
+            platform.turnOnJobs(progress);
             cleanIfKnown(subscription).ifPresent(progress::say);
         }
     }

@@ -130,6 +130,30 @@ class ContentsTest {
         assertFalse(findings.contains("secret"), findings);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            CREATE DATABASE shop                    | shop | inactive: gone.     | inactive: shop
+            CREATE DATABASE other                   | gone | inactive: gone.     | counts as
+            SELECT 1                                | gone | all its jobs name: gone. | inactive
+            SELECT 1                                | shop | inactive: gone, shop. | counts as
+            CREATE DATABASE branch; COMMENT ON EXTENSION pg_cron IS 'SPG99' | gone | | inactive
+            """)
+    void theJobsOfOtherDatabasesAreNamed(String head, String first, String said, String unsaid) throws IOException {
+        String findings = findings("""
+                CREATE EXTENSION IF NOT EXISTS pg_cron WITH SCHEMA pg_catalog;
+                %s;
+                CREATE VIEW public.v AS SELECT cron.unschedule(1);
+                COPY cron.job (jobid, command, "database", active) FROM stdin;
+                1\t%s\t%s\tt
+                2\tVACUUM\tgone\tt
+                3\tVACUUM\tpaused\tf
+                \\.
+                """.formatted(head, "long ".repeat(100), first), ALL);
+
+        assertTrue(said == null || findings.contains(said), findings);
+        assertFalse(findings.matches("(?s).*(blocker|paused|\\(schema\\)|\\(extension\\)|" + unsaid + ").*"), findings);
+    }
+
     @Test
     void excludedSchemasAndExtensionsBlockNothing() throws IOException {
         String findings = findings("""

@@ -1,0 +1,47 @@
+package io.spg99.client;
+
+import io.spg99.client.transfer.Progress;
+import io.spg99.settings.DatabaseSetting;
+import io.spg99.settings.Plural;
+
+/** Decides about the setting {@code jobs} of an imported database, which the platform has turned off for the import. */
+record ImportedJobs(Call call, Progress progress) {
+
+    private static final String SETTING = DatabaseSetting.JOBS.field();
+
+    /** The source may still be in use, so its jobs must not run a second time here. */
+    void afterImport() {
+        decide(false);
+    }
+
+    void afterCutover() {
+        decide(true);
+    }
+
+    /** The database is complete by now, so a failure here must not look like a failed import. */
+    private void decide(boolean replacesSource) {
+        DatabaseName name = call.database();
+        try {
+            // The previous release has neither the setting nor jobs.
+            if (!call.api().get(name.path()).has(SETTING)) {
+                return;
+            }
+            Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
+            long total = (long) jobs.number("total");
+            String has = "%s has %s, in the time zone %s."
+                    .formatted(name, Plural.of(total, "scheduled job"), jobs.text("time_zone"));
+            if (total > 0 && !replacesSource) {
+                progress.say("%s Its jobs are off, so that they do not run both here and at the source. %s"
+                        .formatted(has, JobsCommand.howToTurnOn(name)));
+                return;
+            }
+            call.api().call("PATCH", name.path(), Json.object().with(SETTING, true));
+            if (total > 0) {
+                progress.say(has + " Its jobs are on now. The source still has them too, so unschedule them there.");
+            }
+        } catch (Failure e) {
+            progress.say("warning (job): Scheduled jobs are still off in %s: %s. %s"
+                    .formatted(name, e.getMessage(), JobsCommand.howToTurnOn(name)));
+        }
+    }
+}

@@ -1,6 +1,6 @@
 // Creates branches and previews, and ends previews.
 
-import { html } from 'lit-html';
+import { html, nothing } from 'lit-html';
 import { NAME } from './actions.js';
 import { addressOf, patch, pathOf, post, remove } from './api.js';
 import { branchPoint, broughtBackView, momentView } from './history-texts.js';
@@ -15,6 +15,7 @@ import './words-access.js';
 
 /** @typedef {import('./types.js').Database} Database */
 /** @typedef {import('./moments.js').Moment} Moment */
+/** @typedef {Database & {dsn: string, losses?: import('./types.js').Loss[]}} Branch */
 
 /** The choices for a new branch's life, as the API takes them. */
 const LIVES = ['1h', '24h', '7d', '30d'];
@@ -26,7 +27,7 @@ let lastPreview;
  * @param {Database} parent
  * @param {Moment} moment
  * @param {{name: string, life: string, keepPasswords: boolean, preparation?: object, version?: number}} branch an empty life never ends
- * @returns {Promise<Database & {dsn: string}>} as soon as it can be used
+ * @returns {Promise<Branch>} as soon as it can be used
  */
 async function create(parent, { at }, { name, life, keepPasswords, preparation, version }) {
   const made = await post(`/v2/tenants/${encodeURIComponent(parent.tenant)}/dbs`, {
@@ -44,7 +45,7 @@ async function create(parent, { at }, { name, life, keepPasswords, preparation, 
   if (!record && branch.state === 'error') {
     throw new Refusal(t('branch_failed', { why: branch.last_error ?? '' }));
   }
-  return { ...branch, dsn: made.dsn };
+  return { ...branch, dsn: made.dsn, losses: made.losses };
 }
 
 export function keepPasswordsView() {
@@ -82,14 +83,15 @@ export function askToBranch(parent, moment = NOW) {
   });
 }
 
-/** @param {Database & {dsn: string}} branch */
+/** @param {Branch} branch */
 function showBranch(branch) {
   ask({
     title: t('created_database', branch),
     action: t('branch_open'),
     dismiss: () => t('close'),
     view: () => html`<div class="code"><pre tabindex="0">${branch.dsn.replace(/(?<=\/\/[^:]+:)[^@]+/, '••••••••')}</pre>${copyButton(branch.dsn)}</div>
-      <p>${t('branch_dsn')}</p> ${broughtBackView(branch.brought_back)}`,
+      <p>${t('branch_dsn')}</p> ${broughtBackView(branch.brought_back)}
+      ${branch.losses?.some(({ kind }) => kind === 'jobs') ? html`<p>${t('branch_jobs_off')}</p>` : nothing}`,
     work: async () => {
       location.hash = addressOf(branch);
     },

@@ -43,10 +43,15 @@ function originView({ role, address, application_name }) {
 
 /** @param {AwakeCause} cause */
 function causeText({ reason, interval_seconds: seconds }) {
-  if (seconds) {
+  if (seconds && reason !== 'job') {
     return seconds === 1 ? t('awake_continuous') : t('awake_repeats', { seconds: count(seconds) });
   }
   return hasText(`awake_${reason}`) ? t(`awake_${reason}`) : t('awake_pinned', { reason });
+}
+
+/** Only the server's message names the job. @param {AwakeCause} cause */
+function jobView({ reason, message }) {
+  return reason === 'job' ? html`<small lang="en">${message}</small>` : nothing;
 }
 
 /** @param {AwakeCause[]} [causes] */
@@ -56,7 +61,7 @@ export function awakeView(causes) {
   }
   return html`<section class="card awake">
     <h2>${t('awake_because')}</h2>
-    ${causes.map((cause) => html`<p>${causeText(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : nothing}</p>`)}
+    ${causes.map((cause) => html`<p>${causeText(cause)} ${jobView(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : nothing}</p>`)}
   </section>`;
 }
 

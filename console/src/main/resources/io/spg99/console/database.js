@@ -4,7 +4,7 @@ import { html, noChange, nothing } from 'lit-html';
 import { live as asTyped } from 'lit-html/directives/live.js';
 import { askToDelete, branch, canStop, canWake, stop, wake } from './actions.js';
 import { newest } from './activity-rows.js';
-import { addressOf, ApiError, get, getTagged, patch, pathOf, post, serverTime } from './api.js';
+import { addressOf, ApiError, get, getTagged, pathOf, post, serverTime } from './api.js';
 import { access, CA_FILE, CLIENTS } from './connect.js';
 import { isLost } from './contact.js';
 import { Feed } from './feed.js';
@@ -41,6 +41,7 @@ const PARTS = {
   history: (host, query) => new LaterPage(async () => new (await withStyle('history.css', import('./history-tab.js'))).HistoryPage(host, query)),
   roles: ({ tenant, name }) => asOwner(import('./roles.js'), ({ RolesPage }) => new RolesPage(tenant, name)),
   extensions: ({ tenant, name }) => asOwner(import('./extensions.js'), ({ ExtensionsPage }) => new ExtensionsPage(tenant, name)),
+  jobs: (host) => asOwner(import('./jobs.js'), ({ JobsPage }) => new JobsPage(host)),
   replication: (host) => new LaterPage(async () => new (await import('./replication.js')).ReplicationPage(host)),
   metrics: ({ tenant, name }) => new LaterPage(async () => new (await withStyle('metrics.css', import('./metrics.js'))).MetricsPart(tenant, name)),
   clients: (host) => new LaterPage(async () => new (await import('./clients.js')).ClientsPage(host)),
@@ -49,7 +50,7 @@ const PARTS = {
 };
 
 /** These tabs read the database's contents once, so they are opened again after a restore or an import. */
-const SHOW_CONTENTS = ['tables', 'roles', 'extensions'];
+const SHOW_CONTENTS = ['tables', 'roles', 'extensions', 'jobs'];
 
 /**
  * A tab that runs SQL as the database's owner, which only a key that may see the owner's password can do.
@@ -82,11 +83,6 @@ let newestVersion = 0;
 
 /** The Replication tab has these settings. */
 const ELSEWHERE = ['replicas', 'logical_replication'];
-
-/** Returns a field as the API takes it. An empty field means none. @param {HTMLInputElement} field */
-function settingOf({ type, checked, value, name }) {
-  return type === 'checkbox' ? checked : value || (name === 'preload_libraries' ? [] : null);
-}
 
 /** Offers a higher version of PostgreSQL. @param {Database} database */
 function upgradeView(database) {
@@ -456,45 +452,11 @@ export class DatabasePage {
     </section>`;
   }
 
-  /**
-   * Sends only the fields that the user has changed, because a limit that is sent counts as chosen. The request fails
-   * if somebody else has changed the settings since they were shown.
-   * @param {SubmitEvent} event
-   */
+  /** @param {SubmitEvent} event */
   save(event) {
     event.preventDefault();
     const form = /** @type {HTMLFormElement} */ (event.target);
-    return attempt(async () => {
-      const { expiryOf, saveRetention } = await import('./retention.js');
-      const settings = Object.fromEntries(
-        [...this.touched].map((name) => [name, name === 'expires_at' ? expiryOf(form[name].value, 'expiry_unreadable') : settingOf(form[name])]),
-      );
-      const { database, tag } = this;
-      const typed = String(settings.history_retention ?? '');
-      const retention = /^\s*default\s*$/i.test(typed) ? declared?.find(({ name }) => name === 'history_retention')?.default : typed;
-      const send = () => this.send(form, settings, tag);
-      await (database && retention ? saveRetention(database, String(retention), send) : send());
-    });
-  }
-
-  /** @param {HTMLFormElement} form @param {object} settings @param {string} shownTag */
-  async send(form, settings, shownTag) {
-    try {
-      const { value, tag } = await patch(this.path, settings, shownTag);
-      this.show(value);
-      this.tag = tag;
-      this.touched.clear();
-      form.reset();
-      say(t('saved'));
-    } catch (error) {
-      if (!(error instanceof ApiError && error.status === 412)) {
-        throw error;
-      }
-      this.touched.clear();
-      await this.load();
-      form.reset();
-      say(t('changed_meanwhile'), true);
-    }
+    return attempt(async () => (await import('./saving.js')).save(this, form, declared));
   }
 
   /** @returns {boolean} whether the form has changes that are not saved */
@@ -508,6 +470,7 @@ export class DatabasePage {
     /** @type {[string, unknown][]} */
     const facts = [
       ['created', moment(database.created_at)],
+      ['next_job_at', moment(database.next_job_at) || null],
       ['postgres_version', database.postgres_version ?? null],
       ['postgres_build', database.postgres_build ?? null],
       ['safekeeper_group', database.safekeeper_group ?? null],

@@ -56,6 +56,8 @@
  * @property {{schema_only: boolean, prepare_sha256: string | null, required_prepare_sha256: string | null} | null} prepared
  * @property {boolean} restoring
  * @property {boolean} [protected]
+ * @property {boolean} [jobs]
+ * @property {string | null} [next_job_at]
  * @property {string | null} deleted_at
  * @property {string | null} purge_at until when a deleted database can be undeleted
  * @property {UnfinishedImport | null} [import]
@@ -280,6 +282,7 @@
 /**
  * @typedef {object} AwakeCause
  * @property {string} reason
+ * @property {string} message
  * @property {string} [role]
  * @property {string} [address]
  * @property {string} [application_name]

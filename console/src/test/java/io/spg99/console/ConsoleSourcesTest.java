@@ -63,6 +63,7 @@ class ConsoleSourcesTest {
                 "words-replication.js",
                 "words-groups.js",
                 "words-history.js",
+                "words-jobs.js",
                 "words-monitoring.js",
                 "words-moving-in.js",
                 "words-operations.js")) {

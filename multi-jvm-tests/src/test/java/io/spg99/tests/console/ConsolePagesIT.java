@@ -570,6 +570,36 @@ class ConsolePagesIT {
     }
 
     @Test
+    void givenASleepingDatabaseWithJobs_whenItsJobsAreOpened_thenOnlyAClickWakesIt() {
+        String path = "/v2/tenants/demo/dbs/scheduled";
+        dev.api().call("PUT", path, "{\"jobs\": false}");
+        DataTabs scheduled = new DataTabs(browser, dev.api(), "scheduled");
+        scheduled.sql(("CREATE EXTENSION pg_cron; SELECT cron.schedule($$%1$s$$, '0 3 29 2 *', $$%1$s$$);"
+                        + " INSERT INTO cron.job_run_details (jobid, status, return_message, start_time, end_time)"
+                        + " VALUES (1, 'failed', $$%1$s$$, now(), now())")
+                .formatted(NASTY));
+        dev.api().stop("demo", "scheduled");
+
+        scheduled.open("jobs");
+        browser.see("button", "Wake it and show the jobs");
+        browser.see(".jobs-off", "Jobs are off");
+        assertEquals("stopped", dev.api().get(path).body().path("state").asText());
+        browser.click("button", "Wake it and show the jobs");
+        browser.see(".jobs .name", NASTY);
+        browser.see(".jobs .problem", NASTY);
+        check();
+        browser.click(".jobs button", "Runs");
+        browser.see("dialog code", NASTY);
+        check();
+        browser.click("dialog button", "Done");
+        browser.click("button", "Turn jobs on");
+        dev.api().awaitDatabase("demo", "scheduled", Limits.HANG, now -> now.hasNonNull("next_job_at"));
+        scheduled.open("");
+        browser.see(".facts dt", "Next job");
+        dev.api().delete(path + "?force=true&purge=true");
+    }
+
+    @Test
     void givenAReadOnlyRole_whenCreatedInTheBrowser_thenItsDsnReadsAndItsPasswordWasNeverSent() throws SQLException {
         tabs.sql("CREATE TABLE guarded (id int)");
         tabs.open("extensions");

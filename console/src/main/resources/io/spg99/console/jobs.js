@@ -1,0 +1,178 @@
+// The tab Jobs: a database's scheduled jobs and their runs. Reading them wakes the database, so the tab never polls.
+
+import { html, nothing } from 'lit-html';
+import { get, patch, pathOf } from './api.js';
+import { ago, count, milliseconds, moment } from './format.js';
+import { may } from './rights.js';
+import { ask, attempt, emptyView, failedView, listView, loadingView, say, update } from './ui.js';
+import { hasText, t } from './words.js';
+import './words-jobs.js';
+
+/** @typedef {{id: number, status: string | null, message: string | null, started_at: string | null, ended_at: string | null}} Run */
+
+/**
+ * @typedef {object} Job
+ * @property {number} id
+ * @property {string | null} name
+ * @property {string} schedule
+ * @property {string} command
+ * @property {string} role
+ * @property {boolean} active
+ * @property {string | null} next_at
+ * @property {Run | null} last_run
+ */
+
+const LIMIT = 100;
+
+const RUNS = 50;
+
+const HEADINGS = ['name', 'job_schedule', 'job_command', 'job_next', 'job_last', 'actions'];
+
+/** @param {string | null} time */
+function timeView(time) {
+  return time ? html`<time datetime=${time} title=${moment(time)}>${ago(time)}</time>` : nothing;
+}
+
+/** The status is text from a table that users can write. @param {Run} run */
+function statusView({ status }) {
+  const known = hasText(`run_${status}`);
+  return html`<span class="state ${known ? status : ''}"><i aria-hidden="true"></i>${known ? t(`run_${status}`) : status}</span>`;
+}
+
+/** @param {Run} run */
+function runRow(run) {
+  const { started_at: start, ended_at: end } = run;
+  return [moment(start), statusView(run), start && end ? milliseconds(Date.parse(end) - Date.parse(start)) : '', html`<code lang="en">${run.message}</code>`];
+}
+
+/** @param {Job} job */
+function nameOf({ id, name }) {
+  return name ?? t('job_unnamed', { id });
+}
+
+export class JobsPage {
+  /** @param {import('./types.js').Host} host */
+  constructor(host) {
+    this.host = host;
+    this.path = pathOf(host);
+    this.offset = 0;
+    /** @type {{installed: boolean, time_zone: string, items: Job[], total: number} | undefined} */
+    this.page = undefined;
+    /** @type {unknown} */
+    this.problem = undefined;
+    this.isLoading = true;
+  }
+
+  /** The page's own copy of the state can be old, so this asks for it again. */
+  open() {
+    return this.read(async () => (await get(this.path)).state === 'ready');
+  }
+
+  close() {}
+
+  /** @param {() => Promise<boolean>} isWanted */
+  async read(isWanted = async () => true) {
+    this.isLoading = true;
+    this.problem = undefined;
+    update();
+    try {
+      if (await isWanted()) {
+        this.page = await get(`${this.path}/jobs?limit=${LIMIT}&offset=${this.offset}`);
+      }
+    } catch (error) {
+      this.problem = error;
+    }
+    this.isLoading = false;
+    update();
+  }
+
+  /** @param {number} offset */
+  turnTo(offset) {
+    this.offset = offset;
+    this.read();
+  }
+
+  async turnOn() {
+    await patch(this.path, { jobs: true }, '*');
+    say(t('jobs_turned_on'));
+    this.host.load();
+    await this.open();
+  }
+
+  /** @param {Job} job */
+  async showRuns(job) {
+    /** @type {{items: Run[]}} */
+    const { items } = await get(`${this.path}/jobs/${job.id}/runs?limit=${RUNS}`);
+    ask({
+      title: t('job_runs_of', { name: nameOf(job) }),
+      wide: true,
+      view: () => html`<div class="jobs">${listView(['job_started', 'job_result', 'job_duration', 'job_message'], items.map(runRow))}</div>
+        ${items.length === RUNS ? html`<p class="hint">${t('job_runs_newest', { count: RUNS })}</p>` : nothing}`,
+    });
+  }
+
+  /** @param {Job} job */
+  row(job) {
+    const run = job.last_run;
+    return [
+      html`${nameOf(job)}<small>${job.role}</small>`,
+      html`<code class="schedule">${job.schedule}</code>`,
+      html`<code>${job.command}</code>`,
+      job.active ? timeView(job.next_at) : html`<span class="tag">${t('job_inactive')}</span>`,
+      run
+        ? html`${statusView(run)} ${timeView(run.started_at)} ${run.status === 'failed' ? html`<code class="problem" lang="en">${run.message}</code>` : nothing}`
+        : t('not_yet'),
+      run ? html`<button class="quiet small" @click=${() => attempt(() => this.showRuns(job))}>${t('job_runs')}</button>` : nothing,
+    ];
+  }
+
+  view() {
+    return html`${this.host.database?.jobs === false ? this.offView() : nothing} ${this.jobsView()}`;
+  }
+
+  offView() {
+    return html`<section class="card jobs-off">
+      <p>${t('jobs_off')}</p>
+      ${may('can_scale') ? html`<button class="primary" @click=${() => attempt(() => this.turnOn())}>${t('jobs_turn_on')}</button>` : nothing}
+    </section>`;
+  }
+
+  jobsView() {
+    if (this.problem) {
+      return failedView(this.problem, () => this.open());
+    }
+    if (!this.page) {
+      return this.isLoading ? loadingView() : this.asleepView();
+    }
+    const { installed, time_zone: zone, items, total } = this.page;
+    if (total === 0) {
+      const example = `${installed ? '' : 'CREATE EXTENSION pg_cron; '}SELECT cron.schedule('nightly', '0 3 * * *', 'ANALYZE');`;
+      return emptyView(t('jobs_none'), html`${t('jobs_example')} <code>${example}</code>`);
+    }
+    const rows = items.map((job) => this.row(job));
+    return html`<div class="row">
+        <span class="hint">${t('jobs_zone', { zone })}</span>
+        <button class="quiet small" ?disabled=${this.isLoading} @click=${() => this.read()}>${t('jobs_reload')}</button>
+      </div>
+      <div class="jobs">${listView(HEADINGS, rows)}</div>
+      ${total > LIMIT || this.offset > 0 ? this.pagesView(items.length, total) : nothing}`;
+  }
+
+  asleepView() {
+    const next = this.host.database?.next_job_at;
+    return emptyView(
+      next ? t('jobs_next', { moment: moment(next) }) : t('jobs_no_next'),
+      t('jobs_asleep'),
+      html`<button class="primary" @click=${() => this.read()}>${t('jobs_wake')}</button>`,
+    );
+  }
+
+  /** @param {number} shown @param {number} total */
+  pagesView(shown, total) {
+    return html`<p class="hint">
+      ${t('jobs_shown', { shown: count(shown), total: count(total) })}
+      <button class="quiet small" ?disabled=${this.offset === 0} @click=${() => this.turnTo(this.offset - LIMIT)}>${t('jobs_previous_page')}</button>
+      <button class="quiet small" ?disabled=${this.offset + LIMIT >= total} @click=${() => this.turnTo(this.offset + LIMIT)}>${t('jobs_next_page')}</button>
+    </p>`;
+  }
+}

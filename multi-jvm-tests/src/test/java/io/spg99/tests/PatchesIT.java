@@ -25,11 +25,13 @@ class PatchesIT {
         try (DevProcess dev = DevProcess.start(directory.resolve("data"))) {
             ScatteredUpdates updates = new ScatteredUpdates();
             updates.load(dev);
-            assertTrue(catalogVersion(dev) < 16);
+            int before = catalogVersion(dev);
+            // A database of 18 has recorded a later format at its creation.
+            assertEquals(StockBuilds.TESTED == 17, before < 16);
 
             updates.update(dev);
 
-            assertEquals(16, catalogVersion(dev));
+            assertEquals(Math.max(before, 16), catalogVersion(dev));
             assertTrue(ScatteredUpdates.hasPatches(dev));
             String branch = "{\"name\": \"twin\", \"from\": {\"database\": \"app\", \"at\": \"now\"}}";
             assertEquals(201, dev.api().post("/v2/tenants/demo/dbs", branch).status());

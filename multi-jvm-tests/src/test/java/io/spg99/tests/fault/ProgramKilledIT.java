@@ -11,6 +11,7 @@ import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
+import io.spg99.tests.StockBuilds;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LiveTree;
@@ -338,11 +339,12 @@ class ProgramKilledIT {
             assertEquals(Set.of(), leaked, "leaked");
             assertEquals(Set.of(), missing, "missing");
         });
-        // One server may wait for the next generation.
+        // For each major version, one server may wait for the next generation. The platform's database is on 17.
+        int versions = StockBuilds.TESTED == 17 ? 1 : 2;
         Path run = data.resolve("postgres").toRealPath().resolve("run");
         Path spare = run.resolve(".spare");
         try (Stream<Path> waiting = Files.list(spare)) {
-            assertTrue(waiting.count() <= 1, "more than one waiting server");
+            assertTrue(waiting.count() <= versions, "more than one waiting server for a version");
         }
         List<Long> others = new ArrayList<>(PostgresProcesses.workingIn(run));
         others.removeAll(PostgresProcesses.workingIn(run.resolve(SystemDatabase.ID)));
@@ -350,7 +352,9 @@ class ProgramKilledIT {
         Path shared = run.resolve(".readthrough");
         if (Files.isDirectory(shared)) {
             try (Stream<Path> maps = Files.list(shared)) {
-                assertTrue(maps.count() <= 2, "more maps than those of the waiting server and the platform's database");
+                assertTrue(
+                        maps.count() <= versions + 1,
+                        "more maps than those of the waiting servers and the platform's database");
             }
         }
     }

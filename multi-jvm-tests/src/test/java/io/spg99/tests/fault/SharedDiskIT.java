@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
+import io.spg99.tests.StockBuilds;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Program;
@@ -34,7 +35,11 @@ class SharedDiskIT {
 
     private static final long MIB = 1 << 20;
     private static final long SHARE = 16 * MIB;
-    private static final long DISK = 768 * MIB;
+
+    /** A second major version has its own programs, base image and spare copies. */
+    private static final long SECOND_VERSION = StockBuilds.TESTED == 17 ? 0 : 110 * MIB;
+
+    private static final long DISK = 768 * MIB + 2 * SECOND_VERSION;
 
     /** On a small disk, half is never lent. */
     private static final long RESERVE = DISK / 2;

@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
             FailoverBench.class,
             IdleBench.class,
             ImportBench.class,
+            JobsBench.class,
             LargeBench.class,
             ReadBench.class,
             ReadersBench.class,

@@ -105,7 +105,7 @@ final class Fleet {
         sleep(List.of(member));
     }
 
-    private void sleep(List<Member> awake) throws Exception {
+    void sleep(List<Member> awake) throws Exception {
         ApiClient api = dev.api();
         CommonSteps.forEach(awake, AT_ONCE, member -> api.stop(member.tenant(), member.name()));
         for (Member member : awake) {

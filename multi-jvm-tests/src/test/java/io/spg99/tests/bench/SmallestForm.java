@@ -25,6 +25,9 @@ enum SmallestForm {
     STORM(Subject.WAKES, "storm --databases 2 --servers 1 --rounds 1", """
             round 1 # # # # 0 # # # # # #
             ratio of wakes to starts of stock servers #"""),
+    JOBS(Subject.WAKES, "jobs --databases 2 --rounds 1 --wakes 1 --pause 0", """
+            2 due, each has run once: delay first # ms, median # ms, last # ms
+            a client's wake: usually # ms, meanwhile median # ms, most # ms, ratio #"""),
     CATALOG(
             Subject.WAKES,
             "catalog --databases 3 --few 2 --awake 1 --seconds 1 --rounds 1 --starts 1 --warm-up-starts 0",

@@ -1,0 +1,198 @@
+package io.spg99.bench;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.lifecycle.catalog.Queries;
+import io.spg99.storage.agent.Statements;
+import io.spg99.tests.process.DevProcess;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Makes sleeping databases due in the same minute, and measures how late their jobs start. Meanwhile clients wake other
+ * databases, beside the same wakes on the idle platform. Each job records its own delay.
+ */
+@Command(
+        name = "jobs",
+        footer = "spg99 bench jobs --databases 1,500",
+        description = "The delay of sleeping databases' jobs, and a client's wake meanwhile, beside its usual time.")
+final class JobsBench extends Benchmark {
+
+    private static final int AT_ONCE = 8;
+
+    /** The databases must have been asleep for this long when they are due. */
+    private static final Duration REST = Duration.ofSeconds(2);
+
+    private static final Duration RUN_LIMIT = Duration.ofMinutes(20);
+    private static final Duration POLL = Duration.ofSeconds(1);
+
+    private static final String JOB =
+            "INSERT INTO ran VALUES (current_setting('cron.due_at')::timestamptz, clock_timestamp())";
+
+    private static final String DELAYS =
+            "SELECT (extract(epoch FROM started - due) * 1e6)::bigint FROM ran WHERE due = ?::timestamptz";
+
+    @Option(
+            names = "--databases",
+            defaultValue = "1,500",
+            split = ",",
+            description = "How many databases are due together (default: ${DEFAULT-VALUE}). One is measured on an"
+                    + " idle platform, without clients.")
+    private List<Integer> counts;
+
+    @Option(names = "--rounds", description = "Due minutes for each number (default: ${DEFAULT-VALUE}).")
+    private int rounds = 3;
+
+    @Option(names = "--wakes", description = "The most wakes by clients in a round (default: ${DEFAULT-VALUE}).")
+    private int wakes = 20;
+
+    @Option(names = "--pause", description = "Milliseconds before each client's wake (default: ${DEFAULT-VALUE}).")
+    private int pauseMillis = 2000;
+
+    @Option(names = "--set", paramLabel = "SETTING=VALUE", description = "A setting of the platform.")
+    private List<String> settings = List.of();
+
+    @Override
+    void checkOptions() {
+        refuseIf(
+                Collections.min(counts) < 1 || rounds < 1 || wakes < 1,
+                "--databases, --rounds and --wakes must be at least 1");
+    }
+
+    @Override
+    void measure(Path directory) throws Exception {
+        try (DevProcess dev = DevProcess.start(
+                directory.resolve("dev"),
+                settings.stream().map(setting -> "-D" + setting).toArray(String[]::new))) {
+            int most = Collections.max(counts);
+            Fleet fleet = Fleet.make(dev, most + wakes);
+            List<Fleet.Member> withJobs = fleet.members().subList(0, most);
+            List<Fleet.Member> clients = fleet.members().subList(most, most + wakes);
+            fleet.fill(most + wakes);
+            fleet.sleep(most + wakes);
+            Instant began = Instant.now();
+            executeAndSleep(
+                    fleet,
+                    withJobs,
+                    "CREATE EXTENSION pg_cron; CREATE TABLE ran (due timestamptz, started timestamptz)");
+            Duration forAll = Duration.between(began, Instant.now());
+            for (int count : counts) {
+                Duration toSchedule = forAll.multipliedBy(Math.min(most, Math.max(count, AT_ONCE)))
+                        .dividedBy(most);
+                measure(dev, fleet, withJobs.subList(0, count), count == 1 ? List.of() : clients, toSchedule);
+            }
+        }
+    }
+
+    /** @param toSchedule an estimate of the time that it takes to give each database its job */
+    private void measure(
+            DevProcess dev, Fleet fleet, List<Fleet.Member> due, List<Fleet.Member> clients, Duration toSchedule)
+            throws Exception {
+        Samples delays = new Samples();
+        Samples usual = new Samples();
+        Samples meanwhile = new Samples();
+        for (int round = 1; round <= rounds; round++) {
+            for (Fleet.Member client : clients) {
+                usual.add(wake(fleet, client));
+            }
+            fleet.sleep(clients);
+            Instant time = schedule(fleet, due, toSchedule);
+            System.out.printf("round %d: waiting until %s%n", round, time);
+            TimeUnit.MILLISECONDS.sleep(Duration.between(Instant.now(), time).toMillis());
+            for (Fleet.Member client : clients) {
+                meanwhile.add(wake(fleet, client));
+                if (areDone(dev, due, time)) {
+                    break;
+                }
+            }
+            while (!areDone(dev, due, time)) {
+                if (Instant.now().isAfter(time.plus(RUN_LIMIT))) {
+                    throw new IllegalStateException(
+                            "not all databases have run their job and stopped: limit=" + RUN_LIMIT);
+                }
+                TimeUnit.MILLISECONDS.sleep(POLL.toMillis());
+            }
+            fleet.sleep(clients);
+            collect(fleet, due, time).forEach(delays::add);
+        }
+        System.out.printf(
+                "%d due, each has run once: delay first %.0f ms, median %.0f ms, last %.0f ms%n",
+                due.size(), delays.percentileMillis(0), delays.medianMillis(), delays.percentileMillis(100));
+        if (!clients.isEmpty()) {
+            System.out.printf(
+                    "a client's wake: usually %.0f ms, meanwhile median %.0f ms, most %.0f ms, ratio %.2f%n",
+                    usual.medianMillis(),
+                    meanwhile.medianMillis(),
+                    meanwhile.percentileMillis(100),
+                    meanwhile.medianMillis() / usual.medianMillis());
+        }
+    }
+
+    private static void executeAndSleep(Fleet fleet, List<Fleet.Member> members, String sql) throws Exception {
+        CommonSteps.forEach(members, AT_ONCE, member -> CommonSteps.executeAndClose(fleet.connect(member), sql));
+        fleet.sleep(members);
+    }
+
+    /** Returns the time at which all are due. It chooses a later one if they were not asleep early enough. */
+    private static Instant schedule(Fleet fleet, List<Fleet.Member> members, Duration estimate) throws Exception {
+        ZonedDateTime time = ZonedDateTime.now(ZoneOffset.UTC)
+                .plus(estimate.multipliedBy(3).dividedBy(2).plus(REST))
+                .truncatedTo(ChronoUnit.MINUTES)
+                .plusMinutes(1);
+        executeAndSleep(
+                fleet,
+                members,
+                "SELECT cron.schedule('bench', '%d %d * * *', $$%s$$)"
+                        .formatted(time.getMinute(), time.getHour(), JOB));
+        return Instant.now().plus(REST).isBefore(time.toInstant())
+                ? time.toInstant()
+                : schedule(fleet, members, estimate.multipliedBy(2));
+    }
+
+    private Duration wake(Fleet fleet, Fleet.Member client) throws SQLException, InterruptedException {
+        TimeUnit.MILLISECONDS.sleep(pauseMillis);
+        long begin = System.nanoTime();
+        try (Connection connection = fleet.connect(client)) {
+            Statements.execute(connection, Fleet.QUERY);
+            return Duration.ofNanos(System.nanoTime() - begin);
+        }
+    }
+
+    /** Whether each database sleeps again and has a later job. This wakes none, and stops at the first that is not done. */
+    private static boolean areDone(DevProcess dev, List<Fleet.Member> members, Instant time) {
+        return members.reversed().stream().allMatch(member -> {
+            JsonNode database = dev.api().database(member.tenant(), member.name());
+            return database.path("state").asText().equals("stopped")
+                    && database.hasNonNull("next_job_at")
+                    && Instant.parse(database.path("next_job_at").asText()).isAfter(time);
+        });
+    }
+
+    private static Queue<Duration> collect(Fleet fleet, List<Fleet.Member> members, Instant time) throws Exception {
+        Queue<Duration> delays = new ConcurrentLinkedQueue<>();
+        CommonSteps.forEach(members, AT_ONCE, member -> {
+            try (Connection connection = fleet.connect(member)) {
+                List<Long> micros = Queries.query(connection, DELAYS, Queries.NUMBER, time.toString());
+                if (micros.size() != 1) {
+                    throw new IllegalStateException(
+                            "the job has not run once: database=%s runs=%d".formatted(member.name(), micros.size()));
+                }
+                delays.add(Duration.of(micros.getFirst(), ChronoUnit.MICROS));
+            }
+        });
+        fleet.sleep(members);
+        return delays;
+    }
+}

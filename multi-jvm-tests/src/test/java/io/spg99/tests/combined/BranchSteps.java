@@ -5,6 +5,7 @@ import static io.spg99.tests.combined.Tenant.assertFails;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.tests.process.ApiClient;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -17,7 +18,7 @@ final class BranchSteps {
 
     /** Makes a branch of some moment, which may have a script of its own. */
     static String branch(Scenario scenario, Model parent) throws SQLException {
-        Model.Moment moment = scenario.random.nextBoolean()
+        Model.Moment moment = parent.runsJob() || scenario.random.nextBoolean()
                 ? new Model.Moment("now", parent.contents)
                 : scenario.oneOf(parent.history);
         Map<String, Object> from = new HashMap<>(Map.of("at", moment.at()));
@@ -73,6 +74,7 @@ final class BranchSteps {
 
     private static String reset(Scenario scenario, ApiClient caller, Model branch, Model parent) {
         Tenant tenant = scenario.tenant;
+        branch.jobsOffSince = Optional.of(Instant.now());
         String losses = Outcomes.awaitSuccess(
                 tenant, branch, Tenant.accepted(caller.post(tenant.path(branch.name) + "/restore", "{\"from\": {}}")));
         String ownPassword = branch.contents.readerPassword;
@@ -97,6 +99,7 @@ final class BranchSteps {
         branch.copyFrom(source);
         branch.group = view.path("safekeeper_group").asInt();
         branch.isFull = parent.isFull;
+        branch.jobsOffSince = Optional.of(Instant.EPOCH);
         if (options.containsKey("keep_passwords")) {
             tenant.logInAsReader(name, source.readerPassword).close();
         } else {

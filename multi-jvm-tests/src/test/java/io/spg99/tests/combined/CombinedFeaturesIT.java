@@ -30,12 +30,19 @@ class CombinedFeaturesIT {
     private static final String MINUTES = "spg99.combined.minutes";
     private static final String STEPS = "spg99.combined.steps";
 
-    /** The fixed seeds begin with combinations that have failed before. */
+    /** The fixed seeds begin with combinations that have failed before, and with what happens to a job. */
     static final List<List<Step>> OPENINGS = List.of(
-            List.of(Step.MASK, Step.RESTORE_TABLE, Step.RESTORE),
-            List.of(Step.SHARE_ROLE, Step.CONSUME_SLOT, Step.CHANGE_BUILD, Step.UPGRADE));
+            List.of(
+                    Step.SCHEDULE_JOB,
+                    Step.CREATE_AND_DROP,
+                    Step.MASK,
+                    Step.RESTORE_TABLE,
+                    Step.RESTORE,
+                    Step.SCHEDULE_JOB,
+                    Step.RESTORE),
+            List.of(Step.SHARE_ROLE, Step.SCHEDULE_JOB, Step.CONSUME_SLOT, Step.CHANGE_BUILD, Step.UPGRADE));
 
-    static final int FIXED_LENGTH = 15;
+    static final int FIXED_LENGTH = 16;
     static final int LENGTH = 25;
 
     /** Twice as many seeds as all pairs need. More would only repeat a step that always fails. */

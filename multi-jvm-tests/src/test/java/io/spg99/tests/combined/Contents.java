@@ -44,6 +44,7 @@ final class Contents {
     String readerPassword = "";
     String databaseDefault = "";
     String readerDefault = "";
+    boolean hasJob;
 
     Contents copy() {
         Contents copy = new Contents();
@@ -52,6 +53,7 @@ final class Contents {
         copy.readerPassword = readerPassword;
         copy.databaseDefault = databaseDefault;
         copy.readerDefault = readerDefault;
+        copy.hasJob = hasJob;
         return copy;
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.tests.combined;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -53,11 +54,20 @@ final class Model {
 
     boolean isAsleep;
 
+    /** It is empty while the setting jobs is on. */
+    Optional<Instant> jobsOffSince = Optional.empty();
+
+    int stepsWithJob;
+
     Model(String name, Optional<Model> parent, String password, Contents contents) {
         this.name = name;
         this.parent = parent;
         this.password = password;
         this.contents = contents;
+    }
+
+    boolean runsJob() {
+        return contents.hasJob && jobsOffSince.isEmpty();
     }
 
     /** Takes the contents of a parent, as a new branch and a reset do. */

@@ -33,6 +33,7 @@ final class Rules {
                 replicaGivesTheWritersAnswers(tenant, database);
             }
         }
+        JobSteps.check(tenant, database);
         descriptionIsTheModels(tenant, database);
     }
 

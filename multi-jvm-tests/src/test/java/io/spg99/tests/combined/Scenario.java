@@ -54,8 +54,11 @@ final class Scenario {
         String details = step.action.take(this, before);
         List<Model> touched = new ArrayList<>(databases.subList(known, databases.size()));
         touched.add(before);
+        // A job that runs wakes its database.
+        before.isAsleep &= !before.runsJob();
         for (Model database : touched) {
             Rules.check(tenant, database);
+            JobSteps.afterStep(this, database, !database.equals(current));
             remember(database);
         }
         return before.name + ": " + details;

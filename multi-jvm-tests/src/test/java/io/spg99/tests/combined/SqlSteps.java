@@ -165,6 +165,7 @@ final class SqlSteps {
             assertEquals(
                     new Answers(database.contents.rows(), "", database.contents.readerDefault), Answers.of(reader));
             assertFails(() -> Tenant.execute(owner, "DROP DATABASE " + database.name + " WITH (FORCE)"), "42501");
+            JobSteps.checkCopy(tenant, database, copy, owner);
         }
         tenant.execute(scenario.root, "DROP DATABASE " + copy + " WITH (FORCE)");
         assertEquals(404, tenant.api().get(tenant.path(copy)).status());

@@ -16,6 +16,7 @@ enum Step {
     CREATE_AND_DROP(SqlSteps::createAndDropDatabase),
     SHARE_ROLE(RoleSteps::share),
     CONSUME_SLOT(SlotSteps::consume),
+    SCHEDULE_JOB(JobSteps::schedule),
     SLEEP(ServerSteps::sleep),
     SCALE(ServerSteps::scale),
     KILL_WRITER(ServerSteps::killWriter),

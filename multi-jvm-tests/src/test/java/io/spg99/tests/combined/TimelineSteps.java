@@ -9,7 +9,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.tests.process.ApiClient;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 
 /** The steps that read a database's history or replace its timeline. */
 final class TimelineSteps {
@@ -23,10 +25,12 @@ final class TimelineSteps {
         for (Model.Moment unmasked : database.unmaskedHistory) {
             Outcomes.assertRefused(tenant, database, "restore", Map.of("at", unmasked.at()));
         }
-        Model.Moment moment = scenario.oneOf(database.history);
+        Model.Moment moment = database.runsJob() ? database.history.getLast() : scenario.oneOf(database.history);
+        Instant requested = Instant.now();
         String losses = Outcomes.awaitSuccess(
                 tenant, database, Tenant.accepted(tenant.post(database, "restore", Map.of("at", moment.at()))));
         database.contents = moment.contents().copy();
+        database.jobsOffSince = Optional.of(requested);
         return "to " + moment.at() + losses;
     }
 

@@ -1,0 +1,71 @@
+package io.spg99.tests.combined;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.tests.FirstColumn;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * The step that schedules a job for every second, and the rules about it. The job runs through the next three steps. It
+ * stays in the history and in copies, where it must not run.
+ */
+final class JobSteps {
+
+    private static final String SETTING = "jobs";
+    private static final int STEPS_WITH_JOB = 3;
+
+    private JobSteps() {}
+
+    static String schedule(Scenario scenario, Model database) throws SQLException {
+        ServerSteps.makeRoom(scenario, database);
+        scenario.tenant.execute(
+                database, "CREATE EXTENSION IF NOT EXISTS pg_cron; SELECT cron.schedule('tick', '1 second', 'SELECT')");
+        database.contents.hasJob = true;
+        database.stepsWithJob = STEPS_WITH_JOB + 1;
+        if (database.jobsOffSince.isEmpty()) {
+            return "every second";
+        }
+        scenario.tenant.set(database, SETTING, true);
+        database.jobsOffSince = Optional.empty();
+        return "every second, after turning jobs on";
+    }
+
+    /** A job that went on would keep the database awake, and would make each later step wait for a run. */
+    static void afterStep(Scenario scenario, Model database, boolean isLeft) throws SQLException {
+        if (database.runsJob() && (--database.stepsWithJob == 0 || isLeft)) {
+            scenario.tenant.execute(database, "SELECT cron.unschedule('tick')");
+            database.contents.hasJob = false;
+        }
+    }
+
+    /** A full database may have no room to record a run. */
+    static void check(Tenant tenant, Model database) throws SQLException {
+        assertEquals(
+                database.jobsOffSince.isEmpty(),
+                tenant.view(database.name).path(SETTING).asBoolean(),
+                "whether jobs are on");
+        if (database.runsJob() && !database.isFull) {
+            String condition = "status = 'succeeded' AND start_time > '" + Instant.now() + "'";
+            Tenant.await("a run of the job").until(() -> runs(tenant.session(database), condition) > 0);
+        } else if (database.contents.hasJob && database.jobsOffSince.isPresent() && !database.isAsleep) {
+            // The rows of a restored history are older, and those of a parent have its name.
+            String condition = "database = current_database() AND start_time > '" + database.jobsOffSince.get() + "'";
+            assertEquals(0, runs(tenant.session(database), condition), "the runs while jobs are off");
+        }
+    }
+
+    static void checkCopy(Tenant tenant, Model template, String copy, Connection session) throws SQLException {
+        assertEquals("false", tenant.view(copy).path(SETTING).asText(), "whether jobs are on in a copy");
+        if (template.contents.hasJob) {
+            assertEquals(1, FirstColumn.number(session, "SELECT count(*) FROM cron.job WHERE active"));
+            assertEquals(0, runs(session, "database = current_database()"), "the runs in a copy");
+        }
+    }
+
+    private static long runs(Connection session, String condition) throws SQLException {
+        return FirstColumn.number(session, "SELECT count(*) FROM cron.job_run_details WHERE " + condition);
+    }
+}

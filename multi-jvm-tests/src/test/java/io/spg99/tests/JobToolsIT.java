@@ -158,7 +158,8 @@ class JobToolsIT {
         String name = cli.name("jobs_parent");
         String lsn = databases.create("jobs_parent", """
                 CREATE EXTENSION pg_cron; CREATE TABLE t AS SELECT 'private' AS mail;
-                SELECT cron.schedule('leap', '0 3 29 2 *', 'VACUUM')""");
+                INSERT INTO cron.job_run_details (jobid, return_message)
+                VALUES (cron.schedule('leap', '0 3 29 2 *', 'VACUUM'), 'private')""");
         Path mask = Files.writeString(directory.resolve("mask.sql"), "UPDATE t SET mail = 'masked'");
 
         assertContains(
@@ -171,7 +172,8 @@ class JobToolsIT {
         assertTrue(get("jobs_branch", "/diff", 200).path("identical").asBoolean());
 
         databases.add("jobs_empty", "{\"from\": {\"database\": \"jobs_parent\", \"schema_only\": true}}");
-        assertEquals("1", databases.query("jobs_empty", "SELECT cron.schedule('@daily', 'VACUUM')"));
+        assertEquals(
+                "leap", databases.query("jobs_empty", "SELECT concat(jobname, last_message) FROM cron.job_status"));
 
         Cli.Running restore;
         // The restore waits for this transaction, so its temporary branch stays.

@@ -7,9 +7,11 @@ import java.util.List;
 /** Empties a schema-only branch. The tables of extensions keep their rows. All but pg_cron's belong to the superuser. */
 final class RowRemoval {
 
+    /** The runs of jobs are removed, because their error messages can quote rows. */
     private static final String OF_CRON = """
-            c.oid IN (SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
-                      WHERE classid = 'pg_class'::regclass AND deptype = 'e' AND extname = 'pg_cron')""";
+            (c.relname <> 'job_run_details' AND c.oid IN (
+                SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
+                WHERE classid = 'pg_class'::regclass AND deptype = 'e' AND extname = 'pg_cron'))""";
 
     private static final String OF_TENANT =
             "relpersistence <> 't' AND relowner NOT IN (SELECT oid FROM pg_authid WHERE rolsuper) AND NOT " + OF_CRON;

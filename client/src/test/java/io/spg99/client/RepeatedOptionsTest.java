@@ -36,7 +36,14 @@ class RepeatedOptionsTest {
             }
         }
         assertEquals(
-                Set.of("--allowed-addresses", "--can", "--exclude-extension", "--exclude-schema", "--roles"), lists);
+                Set.of(
+                        "--allowed-addresses",
+                        "--can",
+                        "--exclude-extension",
+                        "--exclude-schema",
+                        "--preload-libraries",
+                        "--roles"),
+                lists);
     }
 
     private static void repeat(Command command, Option option, String firstName) {

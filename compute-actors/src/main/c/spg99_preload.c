@@ -75,6 +75,16 @@ fix_superuser_parameters(void)
     pfree(all);
 }
 
+/* Every API key of the tenant can read the log, so plans have no bind parameters unless the owner asks for them. */
+static void
+hide_bind_parameters(void)
+{
+    const char *name = "auto_explain.log_parameter_max_length";
+
+    if (GetConfigOption(name, true, false) != NULL)
+        SetConfigOption(name, "0", PGC_POSTMASTER, PGC_S_DEFAULT);
+}
+
 /*** Functions ***/
 
 static bool
@@ -170,6 +180,7 @@ _PG_init(void)
     refuse_resource_managers();
     remove_workers();
     fix_superuser_parameters();
+    hide_bind_parameters();
     watch_hints();
     next_needs_hook = needs_fmgr_hook;
     needs_fmgr_hook = needs_hook;

@@ -40,7 +40,7 @@ record ImportedJobs(Call call, Progress progress) {
                 progress.say(has + " Its jobs are on now. The source still has them too, so unschedule them there.");
             }
         } catch (Failure e) {
-            progress.say("warning (job): Scheduled jobs are still off in %s: %s. %s"
+            progress.say("warning (job): Scheduled jobs are still off in %s: %s. %s That needs a key with can_scale."
                     .formatted(name, e.getMessage(), JobsCommand.howToTurnOn(name)));
         }
     }

@@ -206,7 +206,7 @@ class JobToolsIT {
                 "has 5 scheduled jobs, in the time zone Asia/Tokyo",
                 "db set " + loaded + " --jobs on");
         assertEquals(ARRIVED, databases.query("jobs_loaded", JOBS));
-        assertEquals("", databases.query("jobs_loaded", "SELECT concat(current_setting('cron.database_name', true))"));
+        assertEquals("jobs_loaded", databases.query("jobs_loaded", "SHOW cron.database_name"), "the import resets it");
 
         String export = directory.resolve("shop.dump").toString();
         run("db", "export", loaded, export);
@@ -228,6 +228,12 @@ class JobToolsIT {
             assertEquals("7", databases.query(database, "SELECT runid FROM cron.job_run_details"));
             assertFalse(cli.show(database).path("jobs").asBoolean());
         }
+
+        // This role has no rights on the schema cron.
+        databases.execute("jobs_copied", """
+                CREATE ROLE first_role; GRANT first_role TO CURRENT_USER;
+                ALTER DATABASE jobs_copied SET role = first_role""");
+        run("db", "export", cli.name("jobs_copied"), directory.resolve("copied.dump").toString());
 
         run("db", "set", cli.name("jobs_exported"), "--jobs", "on");
         Awaitility.await("a run")

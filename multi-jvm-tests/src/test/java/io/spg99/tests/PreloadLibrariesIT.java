@@ -61,6 +61,7 @@ class PreloadLibrariesIT {
                 .body()
                 .toString()
                 .contains("Function Scan on generate_series"));
+        assertEquals("0", tenant.query("app", "SHOW auto_explain.log_parameter_max_length"));
 
         try (Connection replica =
                 DriverManager.getConnection(dev.jdbcUrl("app.read"), tenant.user(), tenant.password())) {

@@ -39,6 +39,13 @@ public final class TargetFacts {
     /** Its catalog is consistent only if it is restored in a special mode. */
     private static final String TIMESCALE = "timescaledb";
 
+    /** It can be created only while its library is preloaded. */
+    private static final String PGAUDIT = "pgaudit";
+
+    private static final String CREATABLE = """
+            SELECT name FROM pg_available_extension_versions
+            WHERE trusted AND (name <> 'pgaudit' OR EXISTS (SELECT FROM pg_settings WHERE name = 'pgaudit.log'))""";
+
     private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
 
     private static final String LEAVE_OUT =
@@ -94,7 +101,7 @@ public final class TargetFacts {
     static TargetFacts of(Connection target) throws SQLException {
         return new TargetFacts(
                 true,
-                Set.copyOf(Sql.strings(target, "SELECT name FROM pg_available_extension_versions WHERE trusted")),
+                Set.copyOf(Sql.strings(target, CREATABLE)),
                 Set.copyOf(Sql.strings(
                         target,
                         "SELECT collname FROM pg_collation WHERE collencoding IN (-1, pg_char_to_encoding('UTF8'))"))
@@ -163,7 +170,10 @@ public final class TargetFacts {
                 "'%s --postgis' on the platform's machines installs them."
                         .formatted(PostgresVersions.addCommand(major))));
         findings.addAll(addable(
-                only(missing, name -> !NEVER.contains(name) && !name.equals("vector") && !isPostgis(name)),
+                only(missing, PGAUDIT::equals),
+                "Add --preload-libraries pgaudit if the operator has installed it, or else --exclude-extension pgaudit."));
+        findings.addAll(addable(
+                only(missing, name -> !NEVER.contains(name) && !Set.of("vector", PGAUDIT).contains(name) && !isPostgis(name)),
                 "The operator can install them, and list them in spg99.compute.extensions. " + LEAVE_OUT));
         return findings;
     }

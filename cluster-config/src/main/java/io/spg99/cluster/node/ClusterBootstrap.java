@@ -278,7 +278,8 @@ final class ClusterBootstrap extends AbstractBehavior<ClusterBootstrap.Message> 
     }
 
     private boolean isMine(List<Voter> others) {
-        if (is(Standing.MEMBER, others)) {
+        // A node without seeds is already joining itself.
+        if (seeds.isEmpty() || is(Standing.MEMBER, others)) {
             return false;
         }
         if (known.isEmpty()) {

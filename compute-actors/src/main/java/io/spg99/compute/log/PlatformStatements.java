@@ -24,6 +24,10 @@ public final class PlatformStatements {
     private static final Pattern SLOW =
             Pattern.compile("duration: [0-9.]+ ms  (?:statement|(?:parse|bind|execute) [^:]*): ");
 
+    /** The Gateway's statement that restores a session's settings, up to its first value, in pgaudit's or auto_explain's message. */
+    private static final Pattern BEFORE_SESSION_VALUES =
+            Pattern.compile("(?:AUDIT: |duration: [0-9.]+ ms  plan:).*?SELECT pg_catalog\\.set_config\\(", Pattern.DOTALL);
+
     private PlatformStatements() {}
 
     public static boolean include(String statement) {
@@ -34,5 +38,14 @@ public final class PlatformStatements {
     static boolean areMeantBy(String message) {
         Matcher slow = SLOW.matcher(message);
         return slow.lookingAt() && include(message.substring(slow.end()));
+    }
+
+    /**
+     * Cuts off the values, which a client may have sent as bind parameters. The rest of the message stays, because a
+     * client can begin its own statement in the same way.
+     */
+    static String withoutSessionValues(String message) {
+        Matcher start = BEFORE_SESSION_VALUES.matcher(message);
+        return start.lookingAt() ? start.group() + "…" : message;
     }
 }

@@ -176,7 +176,7 @@ public final class TenantLog {
     }
 
     private LogLine shown(Message message) {
-        String text = message.text().toString();
+        String text = PlatformStatements.withoutSessionValues(message.text().toString());
         for (String place : places) {
             text = text.replace(place, "…");
         }

@@ -79,6 +79,21 @@ class TenantLogTest {
     }
 
     @Test
+    void givenTheGatewaysStatementInAnAuditLineOrAPlan_whenTaken_thenTheSessionsValuesAreGone() {
+        String statement = "SELECT pg_catalog.set_config(E'request.jwt', E'token', false)";
+        assertEquals(
+                List.of(
+                        "AUDIT: SESSION,1,1,READ,SELECT,,,\"SELECT pg_catalog.set_config(…",
+                        "duration: 0.1 ms  plan:\nQuery Text: SELECT pg_catalog.set_config(…",
+                        "AUDIT: SESSION,2,1,READ,SELECT,,,SELECT 'kept',<not logged>"),
+                messages(
+                        "[34] client backend 00000 LOG:  AUDIT: SESSION,1,1,READ,SELECT,,,\"" + statement + "\"",
+                        "[34] client backend 00000 LOG:  duration: 0.1 ms  plan:",
+                        "\tQuery Text: " + statement,
+                        "[34] client backend 00000 LOG:  AUDIT: SESSION,2,1,READ,SELECT,,,SELECT 'kept',<not logged>"));
+    }
+
+    @Test
     void givenAMessageOfSeveralLines_whenTaken_thenItIsWholeAndNoLineOfItPassesForAnother() {
         assertEquals(
                 List.of("one\n[12] postmaster 00000 LOG:  not really\n    three", "two"),

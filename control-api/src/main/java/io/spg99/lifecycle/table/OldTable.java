@@ -9,9 +9,10 @@ import java.util.List;
 /**
  * The table in the temporary branch.
  *
+ * @param hasParts whether its rows are in partitions, or in the chunks of a TimescaleDB hypertable
  * @param comment as an SQL literal, or NULL
  */
-record OldTable(long oid, TableName name, boolean partitioned, boolean rowSecurity, String comment) {
+record OldTable(long oid, TableName name, boolean hasParts, boolean rowSecurity, String comment) {
 
     /** The name as SQL reads it comes first, and then the name as it was typed. */
     private static final String CANDIDATES = """
@@ -31,8 +32,11 @@ record OldTable(long oid, TableName name, boolean partitioned, boolean rowSecuri
               AND (relkind NOT IN ('r', 'p') OR relkind = 'r' AND relpersistence = 'u') LIMIT 1""";
 
     private static final String FACTS = """
-            SELECT c.oid, nspname, relname, relkind = 'p', relrowsecurity,
-              quote_nullable(obj_description(c.oid, 'pg_class'))
+            SELECT c.oid, nspname, relname,
+              relkind = 'p' OR EXISTS (SELECT FROM pg_inherits JOIN pg_class chunk ON chunk.oid = inhrelid
+                WHERE inhparent = c.oid AND chunk.relname ~ '_[0-9]+_chunk$'
+                  AND EXISTS (SELECT FROM pg_extension WHERE extname = 'timescaledb')),
+              relrowsecurity, quote_nullable(obj_description(c.oid, 'pg_class'))
             FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid = ?::regclass""";
 
     /** Without a schema, it prefers the database's search path, and then looks in all schemas. */

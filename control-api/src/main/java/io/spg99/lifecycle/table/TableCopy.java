@@ -130,7 +130,7 @@ public final class TableCopy {
                 .collect(Collectors.joining(
                         ", ",
                         "SELECT ",
-                        (old.partitioned() ? " FROM " : " FROM ONLY ")
+                        (old.hasParts() ? " FROM " : " FROM ONLY ")
                                 + old.name().sql()));
     }
 

@@ -63,6 +63,7 @@ public final class Export {
                 Connection before = branch.connect()) {
             // The owner's sessions can be set to begin as another role.
             Sql.execute(changes, "SET ROLE NONE");
+            Sql.execute(before, "SET ROLE NONE");
             // Keeps the database's event triggers from firing.
             Sql.execute(changes, "SET session_replication_role = replica");
             String roles = ExportedRoles.write(changes, branch.user());

@@ -250,7 +250,9 @@ class DebianExtensionsIT {
         tenant.put("empty", "{\"from\": {\"database\": \"app\", \"schema_only\": true}}");
         assertEquals(" in 3", tenant.query("empty", SUM_AND_CHUNKS));
         String lsn = tenant.query("app", "SELECT pg_current_wal_lsn()");
-        new Cli(dev).run("db", "restore", tenant.name() + "/app", "--table", "reading", "--at", lsn).good();
+        new Cli(dev)
+                .run("db", "restore", tenant.name() + "/app", "--table", "reading", "--at", lsn)
+                .good();
         assertEquals("6", tenant.query("app", "SELECT count(*) FROM reading_restored"), "the rows of all chunks");
         dev.api().stop(tenant.name(), "app");
         tenant.execute("app", "SELECT drop_chunks('reading', older_than => timestamptz '2030-01-02Z')");

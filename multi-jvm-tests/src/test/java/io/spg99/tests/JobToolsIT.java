@@ -233,7 +233,11 @@ class JobToolsIT {
         databases.execute("jobs_copied", """
                 CREATE ROLE first_role; GRANT first_role TO CURRENT_USER;
                 ALTER DATABASE jobs_copied SET role = first_role""");
-        run("db", "export", cli.name("jobs_copied"), directory.resolve("copied.dump").toString());
+        run(
+                "db",
+                "export",
+                cli.name("jobs_copied"),
+                directory.resolve("copied.dump").toString());
 
         run("db", "set", cli.name("jobs_exported"), "--jobs", "on");
         Awaitility.await("a run")

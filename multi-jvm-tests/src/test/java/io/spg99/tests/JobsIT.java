@@ -98,7 +98,8 @@ class JobsIT {
         await(
                 before.path("name").asText(),
                 json -> json.path("state").asText().equals("ready")
-                        && json.path("generation").asInt() > before.path("generation").asInt());
+                        && json.path("generation").asInt()
+                                > before.path("generation").asInt());
     }
 
     private static void awaitMoreTicks(String database) throws SQLException {
@@ -133,17 +134,26 @@ class JobsIT {
         before = describe("busy");
         String id = before.path("id").asText();
         // The server of the handoff is removed some seconds after it.
-        Awaitility.await().atMost(Limits.HANG).until(() -> WriterAgent.ofOnlyServer(dev.data(), id).isPresent());
-        ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), id)).orElseThrow().destroyForcibly();
+        Awaitility.await()
+                .atMost(Limits.HANG)
+                .until(() -> WriterAgent.ofOnlyServer(dev.data(), id).isPresent());
+        ProcessHandle.of(PostgresProcesses.postmaster(dev.data(), id))
+                .orElseThrow()
+                .destroyForcibly();
         awaitWriterAfter(before);
         awaitMoreTicks("busy");
 
         // The idle timeout is an hour, so only the end of its jobs can have stopped it.
-        await("sleeper", json -> json.path("state").asText().equals("stopped")
-                && Instant.parse(json.path("next_job_at").asText()).isAfter(due));
+        await(
+                "sleeper",
+                json -> json.path("state").asText().equals("stopped")
+                        && Instant.parse(json.path("next_job_at").asText()).isAfter(due));
         Awaitility.await("the event of the failed run")
                 .atMost(Limits.HANG)
-                .until(() -> dev.api().get("/v2/activity?kind=job").body().findValuesAsText("reason")
+                .until(() -> dev.api()
+                        .get("/v2/activity?kind=job")
+                        .body()
+                        .findValuesAsText("reason")
                         .contains("job \"bad\" has failed with SQLSTATE 22012"));
         assertEquals(1, number("sleeper", "SELECT count(*) FROM tick WHERE due = '" + due + "'"));
         execute("sleeper", "DROP EXTENSION pg_cron");
@@ -167,11 +177,17 @@ class JobsIT {
         JsonNode branch = call("PUT", "branch", "{\"from\": {\"database\": \"parent\"}}");
         assertEquals(List.of("jobs"), branch.path("losses").findValuesAsText("kind"));
         execute("parent", "CREATE DATABASE copy TEMPLATE parent");
-        String restore = call("POST", "parent/restore", "{\"at\": \"now\"}").path("operation_id").asText();
+        String restore = call("POST", "parent/restore", "{\"at\": \"now\"}")
+                .path("operation_id")
+                .asText();
         await("parent", json -> !json.path("restoring").asBoolean());
         Awaitility.await("the record of the restore names the jobs")
                 .atMost(Limits.HANG)
-                .until(() -> dev.api().get("/v2/operations/" + restore).body().path("losses").findValuesAsText("kind")
+                .until(() -> dev.api()
+                        .get("/v2/operations/" + restore)
+                        .body()
+                        .path("losses")
+                        .findValuesAsText("kind")
                         .equals(List.of("jobs")));
 
         Instant off = Instant.now();

@@ -169,11 +169,16 @@ public final class TargetFacts {
                 only(missing, TargetFacts::isPostgis),
                 "'%s --postgis' on the platform's machines installs them."
                         .formatted(PostgresVersions.addCommand(major))));
+        findings.addAll(
+                addable(
+                        only(missing, PGAUDIT::equals),
+                        "Add --preload-libraries pgaudit if the operator has installed it, or else --exclude-extension pgaudit."));
         findings.addAll(addable(
-                only(missing, PGAUDIT::equals),
-                "Add --preload-libraries pgaudit if the operator has installed it, or else --exclude-extension pgaudit."));
-        findings.addAll(addable(
-                only(missing, name -> !NEVER.contains(name) && !Set.of("vector", PGAUDIT).contains(name) && !isPostgis(name)),
+                only(
+                        missing,
+                        name -> !NEVER.contains(name)
+                                && !Set.of("vector", PGAUDIT).contains(name)
+                                && !isPostgis(name)),
                 "The operator can install them, and list them in spg99.compute.extensions. " + LEAVE_OUT));
         return findings;
     }

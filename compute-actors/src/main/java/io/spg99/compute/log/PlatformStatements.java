@@ -25,8 +25,8 @@ public final class PlatformStatements {
             Pattern.compile("duration: [0-9.]+ ms  (?:statement|(?:parse|bind|execute) [^:]*): ");
 
     /** The Gateway's statement that restores a session's settings, up to its first value, in pgaudit's or auto_explain's message. */
-    private static final Pattern BEFORE_SESSION_VALUES =
-            Pattern.compile("(?:AUDIT: |duration: [0-9.]+ ms  plan:).*?SELECT pg_catalog\\.set_config\\(", Pattern.DOTALL);
+    private static final Pattern BEFORE_SESSION_VALUES = Pattern.compile(
+            "(?:AUDIT: |duration: [0-9.]+ ms  plan:).*?SELECT pg_catalog\\.set_config\\(", Pattern.DOTALL);
 
     private PlatformStatements() {}
 

@@ -130,8 +130,7 @@ public final class TableCopy {
                 .collect(Collectors.joining(
                         ", ",
                         "SELECT ",
-                        (old.hasParts() ? " FROM " : " FROM ONLY ")
-                                + old.name().sql()));
+                        (old.hasParts() ? " FROM " : " FROM ONLY ") + old.name().sql()));
     }
 
     private void restrictAccess() throws SQLException {

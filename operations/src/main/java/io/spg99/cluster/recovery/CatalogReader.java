@@ -78,7 +78,8 @@ final class CatalogReader implements AutoCloseable {
         String database = owner.databaseId();
         try {
             List<Object> journal = StoredDatabases.entries(connection, SerializationExtension.get(system), database);
-            return new Entry(owner, Optional.of(StoredDatabase.replay(journal)), StoredArchive.replay(journal), hasJobs);
+            return new Entry(
+                    owner, Optional.of(StoredDatabase.replay(journal)), StoredArchive.replay(journal), hasJobs);
         } catch (IllegalStateException e) {
             LOG.error("cannot read the events of a database: database={}", database, e);
             return new Entry(owner, Optional.empty(), Optional.empty(), hasJobs);

@@ -73,6 +73,7 @@ class ClientIT {
             "clients T/shop O",
             "queries T/shop O",
             "logs T/shop O",
+            "jobs T/shop O",
             "usage O",
             "api GET /v2/tenants/T O",
             "key create T --tenant T O",
@@ -226,7 +227,7 @@ class ClientIT {
             assertEquals(0, outcome.exitCode(), command + outcome);
             // An empty list has no table, and the command says so on standard error.
             boolean emptyList = form.equals("table")
-                    && List.of("timelines list O", "db damage O", "clients T/shop O")
+                    && List.of("timelines list O", "db damage O", "clients T/shop O", "jobs T/shop O")
                             .contains(call);
             assertFalse(
                     (emptyList ? outcome.err() + outcome.out() : outcome.out()).isBlank()

@@ -61,7 +61,7 @@ export function awakeView(causes) {
   }
   return html`<section class="card awake">
     <h2>${t('awake_because')}</h2>
-    ${causes.map((cause) => html`<p>${causeText(cause)} ${jobView(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : nothing}</p>`)}
+    ${causes.map((cause) => html`<p>${causeText(cause)} ${cause.last_request_at ? html`${originView(cause)} · ${timeView(cause.last_request_at)}` : jobView(cause)}</p>`)}
   </section>`;
 }
 

@@ -130,7 +130,11 @@ record PostgresLauncher(
         // See read_settings in spg99_guard.c.
         defaults(spec).forEach((name, value) -> parameters.put("?" + name, value));
         applyLimits(spec, server);
-        server.proceed(parameters);
+        try {
+            server.proceed(parameters);
+        } catch (IOException e) {
+            ignoreEnded(server, e);
+        }
     }
 
     /** Lets a held server whose files are complete recover; the guard then promotes it. Does not block. */
@@ -138,8 +142,13 @@ record PostgresLauncher(
         try {
             server.recover(recoveryParameters(recovery));
         } catch (IOException e) {
-            LOG.debug("a held server has ended, its exit tells why: pid={}", server.pid(), e);
+            ignoreEnded(server, e);
         }
+    }
+
+    /** The generation reports the exit with the server's own error, which says more than a broken pipe. */
+    private static void ignoreEnded(PostgresProcess server, IOException brokenPipe) {
+        LOG.debug("a held server has ended, its exit tells why: pid={}", server.pid(), brokenPipe);
     }
 
     /** The configuration parameters for {@link #launchUnheld}, in a new map to which the caller may add. */

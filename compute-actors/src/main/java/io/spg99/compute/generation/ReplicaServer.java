@@ -165,7 +165,8 @@ public final class ReplicaServer {
 
     /** Returns why the replica cannot go on, if that is so. */
     public Optional<String> failure() {
-        return process.filter(server -> !server.isAlive())
+        // The log is complete only when the exit is.
+        return process.filter(server -> server.exit().toCompletableFuture().isDone())
                 .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
                 .or(() -> wal.flatMap(WalProvider.Following::failure))
                 .or(() -> snapshot.filter(ReplicaSnapshot::isLost).map(lost -> "the hold on its snapshot was lost"));

@@ -18,6 +18,14 @@ record SlotSession(Connection connection) {
     private static final String COLUMNS =
             "name, plugin, two_phase, two_phase_at, failover, restart_lsn, confirmed_flush, catalog_xmin";
 
+    private static final String WAL2JSON = "wal2json";
+
+    /**
+     * An older node would load wal2json without the wrapper that ends decoding at the quorum's position. It finds no
+     * library of this name, so it keeps the slot and refuses its consumers.
+     */
+    private static final String STORED_WAL2JSON = "wal2json_needs_a_newer_node";
+
     /** The attempts follow each other faster than a consumer can connect again, and take about a second. */
     private static final int DROP_ATTEMPTS = 300;
 
@@ -92,7 +100,7 @@ record SlotSession(Connection connection) {
                     snapshot = coalesce(
                         CASE WHEN slot.restart_lsn = excluded.restart_lsn THEN slot.snapshot END, excluded.snapshot)""",
                 slot.name(),
-                slot.plugin(),
+                slot.plugin().replace(WAL2JSON, STORED_WAL2JSON),
                 slot.twoPhase(),
                 slot.twoPhaseAt().toString(),
                 slot.failover(),
@@ -110,9 +118,10 @@ record SlotSession(Connection connection) {
 
     void restoreAll(String database) throws SQLException {
         execute("""
-                SELECT spg99_slots.restore(name, plugin, (SELECT oid FROM pg_database WHERE datname = ?), two_phase,
+                SELECT spg99_slots.restore(name, replace(plugin, ?, ?)::name,
+                                           (SELECT oid FROM pg_database WHERE datname = ?), two_phase,
                                            two_phase_at, failover, restart_lsn, confirmed_flush, catalog_xmin)
-                FROM spg99_slots.slot""", database);
+                FROM spg99_slots.slot""", STORED_WAL2JSON, WAL2JSON, database);
         execute("SELECT spg99_slots.mark_restored()");
     }
 
@@ -177,7 +186,7 @@ record SlotSession(Connection connection) {
     private static SlotState state(ResultSet row) throws SQLException {
         return new SlotState(
                 row.getString(1),
-                row.getString(2),
+                row.getString(2).replace(STORED_WAL2JSON, WAL2JSON),
                 row.getBoolean(3),
                 Lsn.parse(row.getString(4)),
                 row.getBoolean(5),

@@ -21,7 +21,7 @@ public final class ReplicationCommands {
     public static final int HEAD_BYTES = 4_096;
 
     /** The plugins that send nothing beyond the quorum. PostgreSQL would load any other name as a library. */
-    private static final List<String> PLUGINS = List.of("pgoutput", "test_decoding");
+    private static final List<String> PLUGINS = List.of("pgoutput", "test_decoding", "wal2json");
 
     private static final String RESERVED_PREFIX = "spg99_";
 
@@ -107,7 +107,7 @@ public final class ReplicationCommands {
             return Optional.of(new SqlError(
                     "0A000",
                     "output plugin \"" + identifier(command.group(2)) + "\" is not available",
-                    "Use " + String.join(" or ", PLUGINS) + "."));
+                    "Use one of " + String.join(", ", PLUGINS) + "."));
         }
         return Optional.empty();
     }

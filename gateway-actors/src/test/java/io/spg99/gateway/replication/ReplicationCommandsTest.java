@@ -21,6 +21,7 @@ class ReplicationCommandsTest {
             "(SELECT 'é')",
             "CREATE_REPLICATION_SLOT \"debezium\" LOGICAL pgoutput",
             "CREATE_REPLICATION_SLOT s TEMPORARY LOGICAL \"test_decoding\" (SNAPSHOT 'nothing')",
+            "CREATE_REPLICATION_SLOT s LOGICAL wal2json",
             "START_REPLICATION SLOT s LOGICAL 0/0 (publication_names 'é')",
             "ALTER_REPLICATION_SLOT s(FAILOVER false)",
             "DROP_REPLICATION_SLOT pg_1_sync_2 WAIT");

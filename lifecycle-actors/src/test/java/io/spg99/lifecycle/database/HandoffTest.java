@@ -147,6 +147,38 @@ class HandoffTest {
         world.generation.expectMessage(GenerationCommand.PrepareHandOver.INSTANCE);
     }
 
+    /** Leaves job 7 due again while job 8 runs. */
+    private void endFirstOfOverlappingJobs() {
+        reportJobs(1, "job 7", "job 8");
+        scale(Profile.L3);
+        prepare(3);
+        world.say(new GenerationEvent.HandOverPrepared(2, Optional.empty()));
+        world.expectWritten(DatabaseEvent.HandoffPostponed.class);
+        world.clockAdvances(Duration.ofMinutes(1));
+        world.report(new GenerationEvent.Jobs(
+                2, 2, 0, false, JobSchedulerTest.report(world, Duration.ZERO, List.of("job 8"), List.of())));
+        world.clockAdvances(Duration.ofMinutes(1));
+        reportJobs(3, "job 8");
+        world.generation.expectNoMessage(Duration.ZERO);
+    }
+
+    @Test
+    void givenOverlappingJobs_whenBothHaveEnded_thenTheHandoffComesBeforeTheirNextRuns() {
+        endFirstOfOverlappingJobs();
+        reportJobs(4);
+        world.timePasses(Duration.ofMillis(100));
+        followed(3);
+        world.generation.expectMessage(GenerationCommand.PrepareHandOver.INSTANCE);
+    }
+
+    @Test
+    void givenOverlappingJobs_whenOneTakesLong_thenTheOtherWaitsOnlyAsLongAsTheHandoffHas() {
+        endFirstOfOverlappingJobs();
+        world.clockAdvances(Duration.ofSeconds(6));
+        reportJobs(4, "job 8");
+        world.generation.expectMessageClass(GenerationCommand.RunJobs.class);
+    }
+
     @Test
     void givenAWriterThatPreparesItsLastCommit_whenAJobIsDue_thenOnlyItsSuccessorClaimsIt() {
         reportJobs(1);

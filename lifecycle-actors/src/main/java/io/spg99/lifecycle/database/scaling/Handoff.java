@@ -158,8 +158,8 @@ public final class Handoff {
     /** A scheduled job that the writer is running or claiming. */
     private Optional<String> job = Optional.empty();
 
-    /** The last postponement was for a job. */
-    private boolean waitsForJob;
+    /** Since when every postponement was for a job. */
+    private Optional<Instant> waitsForJobs = Optional.empty();
 
     /** Until then no job begins, because the handoff is about to use the gap between two runs. */
     private Instant gapEnd = Instant.MIN;
@@ -189,7 +189,7 @@ public final class Handoff {
         }
         departure = Departure.NONE;
         forMove = false;
-        waitsForJob = false;
+        waitsForJobs = Optional.empty();
         gapEnd = Instant.MIN;
         room.forget();
         recovering = false;
@@ -382,8 +382,9 @@ public final class Handoff {
         readying = false;
         actor.timers().cancel(HandoffTimer.ANSWER);
         if (job.isPresent() && !move.isUrgent(database.generation())) {
+            Instant since = waitsForJobs.orElse(actor.now());
             Step postponed = postpone("waiting for " + job.get() + ", which is running");
-            waitsForJob = true;
+            waitsForJobs = Optional.of(since);
             return postponed;
         }
         Optional<Duration> oldest =
@@ -402,12 +403,23 @@ public final class Handoff {
         return freeze(forMove ? MoveRequest.LEAVE_DRAIN : timings.drainLimit());
     }
 
-    /** A job that takes longer than its period would begin again at once, and never leave a gap. */
+    /**
+     * Jobs that overlap, or take longer than their period, would never leave a gap. So when the oldest run has ended, no
+     * job begins until the others have too. They may take hours, so jobs wait only as long as the handoff has.
+     *
+     * @param running the job of the oldest run
+     */
     public void onJobs(Optional<String> running) {
+        boolean oldestEnded = !running.equals(job);
         job = running;
-        if (waitsForJob && running.isEmpty()) {
-            waitsForJob = false;
-            gapEnd = actor.now().plus(GAP);
+        if (waitsForJobs.isEmpty() || !oldestEnded) {
+            return;
+        }
+        gapEnd = actor.now().plus(GAP);
+        if (running.isPresent()) {
+            gapEnd = gapEnd.plus(Duration.between(waitsForJobs.get(), actor.now()));
+        } else {
+            waitsForJobs = Optional.empty();
             if (waiting) {
                 actor.timers().start(HandoffTimer.RETRY, Duration.ZERO);
             }
@@ -493,7 +505,7 @@ public final class Handoff {
         actor.timers().cancel(HandoffTimer.DRAIN);
         readying = false;
         waiting = true;
-        waitsForJob = false;
+        waitsForJobs = Optional.empty();
         freezes++;
         metrics.ended("postponed");
         Duration wait = timings.retry(forMove ? 1 : freezes);

@@ -23,7 +23,8 @@ record ImportedJobs(Call call, Progress progress) {
         DatabaseName name = call.database();
         try {
             // The previous release has neither the setting nor jobs.
-            if (!call.api().get(name.path()).has(SETTING)) {
+            Json database = call.api().get(name.path());
+            if (!database.has(SETTING)) {
                 return;
             }
             Json jobs = call.api().get(Api.query(JobsCommand.path(name), "limit", "1"));
@@ -35,7 +36,10 @@ record ImportedJobs(Call call, Progress progress) {
                         .formatted(has, JobsCommand.howToTurnOn(name)));
                 return;
             }
-            call.api().call("PATCH", name.path(), Json.object().with(SETTING, true));
+            // The platform has done this already, unless the source had the extension but no job.
+            if (!database.isTrue(SETTING)) {
+                call.api().call("PATCH", name.path(), Json.object().with(SETTING, true));
+            }
             if (total > 0) {
                 progress.say(has + " Its jobs are on now. The source still has them too, so unschedule them there.");
             }

@@ -95,6 +95,12 @@ public final class JobRows {
         return sql.first(MAY_HAVE_JOBS, TEXT, databaseId).thenApply(Optional::isPresent);
     }
 
+    /** Returns true if a writer has ever reported about jobs, which it does before it creates the extension. */
+    public CompletionStage<Boolean> isKnown(String databaseId) {
+        return sql.first("SELECT database_id FROM catalog.job_time WHERE database_id = ?", TEXT, databaseId)
+                .thenApply(Optional::isPresent);
+    }
+
     /** Returns the time of each of these databases that has one, whether its jobs are on or off. */
     public CompletionStage<Map<String, Instant>> of(List<String> databaseIds) {
         return sql.query(

@@ -119,7 +119,7 @@ public final class HttpApi {
                         new HistoryRoutes(services, operations).routes(),
                         new UpgradeRoutes(operations, new DatabaseAnswers(services)).routes(),
                         new RestorePointRoutes(services).routes(),
-                        new ImportRoutes(services.catalog()).routes(),
+                        new ImportRoutes(services.catalog(), operations).routes(),
                         new TableRestoreRoutes(services, sql).routes(),
                         new DiffRoutes(services, sql, config).routes(),
                         new ScheduledJobRoutes(services, settings, sql).routes(),

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.UnfinishedImport;
+import io.spg99.lifecycle.operation.DatabaseOperations;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -10,7 +11,7 @@ import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 
 /** Takes the reports of {@code spg99 db import}, which runs on the user's machine. */
-record ImportRoutes(Catalog catalog) {
+record ImportRoutes(Catalog catalog, DatabaseOperations operations) {
 
     private static final String DATABASE_ID = "database_id";
     private static final String STATUS = "status";
@@ -42,7 +43,7 @@ record ImportRoutes(Catalog catalog) {
             }
             HttpResponse done = HttpResponse.create().withStatus(StatusCodes.NO_CONTENT);
             return (status.equals(COMPLETE)
-                            ? catalog.imports().complete(id)
+                            ? operations.completeImport(request.asCaller(), found)
                             : catalog.imports().report(id, status, error))
                     .thenApply(stored -> status.equals(UnfinishedImport.RUNNING)
                             ? done.addAttribute(OperationLog.ROUTINE, true)

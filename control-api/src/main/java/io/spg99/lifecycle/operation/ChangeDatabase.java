@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.model.DatabaseView;
@@ -124,6 +125,34 @@ final class ChangeDatabase {
         boolean turnsJobsOn = JobSetting.isOn(wanted.tunables().more()) && !JobSetting.isOn(view.more());
         CompletionStage<?> marked = turnsJobsOn ? catalog.databases().jobs().markDue(view.id()) : completedStage(false);
         return marked.thenCompose(done -> databases.change(view.id(), wanted.tunables(), wanted.size()));
+    }
+
+    /** The import has turned jobs off, so its key needs no further right to turn them on again. */
+    CompletionStage<?> completeImport(Caller caller, Found found) {
+        Rights.require(caller, Use.CREATE);
+        return catalog.imports()
+                .of(found.id())
+                .thenCompose(mark -> catalog.imports()
+                        .complete(found.id())
+                        .thenCompose(done ->
+                                mark.isPresent() ? resumeJobs(caller, found, mark.get()) : completedStage(false)));
+    }
+
+    /** Without a cutover, the source may go on running the imported jobs. */
+    private CompletionStage<Boolean> resumeJobs(Caller caller, Found found, UnfinishedImport mark) {
+        return catalog.databases().jobs().isKnown(found.id()).thenCompose(hasExtension -> {
+            if (hasExtension && !mark.status().equals(UnfinishedImport.FOLLOWING)) {
+                return completedStage(false);
+            }
+            return update(caller, found, view -> {
+                        Tunables on = JobSetting.turnedOn(StoredSettings.tunables(view));
+                        return hasExtension
+                                ? apply(view, new Sizing.Result(Optional.empty(), on))
+                                : databases.change(view.id(), on, Optional.empty());
+                    })
+                    // The import is complete anyway. Its command reads the setting, and says if jobs are still off.
+                    .handle((applied, failure) -> failure == null);
+        });
     }
 
     /** Only the catalog has the addresses. They change after the actor has accepted the other settings. */

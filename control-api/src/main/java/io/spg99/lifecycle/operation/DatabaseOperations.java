@@ -59,6 +59,11 @@ public final class DatabaseOperations {
         return run(caller, () -> changes.change(caller, request));
     }
 
+    /** Opens an imported database to applications. */
+    public CompletionStage<?> completeImport(Caller.Key caller, Found database) {
+        return run(caller, () -> changes.completeImport(caller, database));
+    }
+
     public CompletionStage<?> rename(Caller caller, Rename request) {
         return run(caller, () -> new RenameDatabase(services, request.to()).rename(caller, request.target()));
     }

@@ -8,12 +8,16 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The mark of an unfinished import. Each test has a tenant of its own, whose database "shop" is being imported. */
 class ImportsTest {
@@ -114,5 +118,24 @@ class ImportsTest {
             assertTrue(refused.text("message").contains("is unfinished"), refused.body());
         }
         send(400, "POST", dbs, "{'name':'copy','from':{'database':'app'},'import':{'source':'old'}}");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"running, false, true", "running, true, false", "following, true, true"})
+    void theEndOfAnImportTurnsJobsOn_unlessTheSourceMayStillRunThem(String status, boolean hasJobs, boolean on) {
+        if (hasJobs) {
+            SERVICES.catalog()
+                    .databases()
+                    .nextJob(id, 2, 1, Optional.of(Instant.now().plusSeconds(3600)))
+                    .toCompletableFuture()
+                    .join();
+        }
+        report(204, id, status);
+        report(204, id, "complete");
+        assertEquals(on, API.get(dbs + "/shop").json().path("jobs").asBoolean());
+
+        send(200, "PATCH", dbs + "/shop", "{'jobs':false}");
+        report(204, id, "complete");
+        assertFalse(API.get(dbs + "/shop").json().path("jobs").asBoolean(), "a repeated report changes nothing");
     }
 }

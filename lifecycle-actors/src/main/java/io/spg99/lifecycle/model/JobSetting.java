@@ -13,6 +13,10 @@ public final class JobSetting {
         return Boolean.parseBoolean(DatabaseSetting.JOBS.valueIn(more));
     }
 
+    public static Tunables turnedOn(Tunables tunables) {
+        return StoredSettings.with(tunables, DatabaseSetting.JOBS, "true");
+    }
+
     public static Tunables turnedOff(Tunables tunables) {
         return StoredSettings.with(tunables, DatabaseSetting.JOBS, "false");
     }

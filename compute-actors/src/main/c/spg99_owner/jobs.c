@@ -20,6 +20,9 @@
 /* Whether the current transaction has changed jobs. */
 static bool changed;
 
+/* Whether it has written to cron.job. Other statements only may have changed jobs, so they get no warning. */
+static bool written;
+
 /* Whether such a transaction has committed, and has not waited yet. */
 static bool committed;
 
@@ -65,6 +68,15 @@ has_extension(void)
     return MyDatabaseId != 0 && get_extension_oid(EXTENSION, true) != 0;
 }
 
+/* The agent's own session must not wait for the agent. */
+static bool
+is_scheduler(void)
+{
+    const char *value = GetConfigOption("spg99.job_scheduler", true, false);
+
+    return value != NULL && strcmp(value, "on") == 0;
+}
+
 static bool
 sets(const VariableSetStmt *set, const char *name)
 {
@@ -97,7 +109,8 @@ before_job_statement(const Node *statement)
     switch (statement->type)
     {
         case T_VariableSetStmt:
-            changed |= sets(AS(VariableSetStmt, statement), CHANGED) && has_extension();
+            written |= sets(AS(VariableSetStmt, statement), CHANGED) && has_extension();
+            changed |= written;
             break;
         case T_AlterDatabaseSetStmt:
             before_stored_parameter(AS(AlterDatabaseSetStmt, statement)->setstmt);
@@ -107,7 +120,8 @@ before_job_statement(const Node *statement)
             break;
         case T_AlterTableStmt:
             /* A data-only restore disables the triggers meanwhile. Another table of this name only costs a poll. */
-            changed |= strcmp(AS(AlterTableStmt, statement)->relation->relname, "job") == 0 && has_extension();
+            changed |= strcmp(AS(AlterTableStmt, statement)->relation->relname, "job") == 0 && has_extension() &&
+                       !is_scheduler();
             break;
         case T_DropStmt:
             changed |= AS(DropStmt, statement)->removeType == OBJECT_EXTENSION && has_extension();
@@ -142,6 +156,7 @@ on_job_transaction(XactEvent event)
     if (event <= XACT_EVENT_PREPARE) /* the transaction has ended */
     {
         committed = changed && event == XACT_EVENT_COMMIT;
+        written &= committed;
         changed = false;
     }
 }
@@ -159,8 +174,9 @@ after_job_locks(ResourceReleasePhase phase, bool is_commit, bool top_level, void
     if (!tell_agent())
         warn("the transaction is committed, but its changes of scheduled jobs are not in effect yet",
              "They take effect as soon as the platform has stored the next time.");
-    else if (access(JOBS_OFF, F_OK) == 0)
+    else if (written && access(JOBS_OFF, F_OK) == 0)
         warn("no job runs in this database, because its setting jobs is off",
              "That is so in a branch or a copy, and after a restore or an import. "
              "Turn it on with 'spg99 db set TENANT/DATABASE --jobs on'.");
+    written = false;
 }

@@ -194,7 +194,8 @@ final class JobRunner {
 
     /** Nothing is known about the next time, so a job counts as due. */
     private JobReport failure(String problem) {
-        List<String> running = request(runs, Optional.empty(), context.now()).running().stream()
+        List<String> running = runs.stream()
+                .filter(run -> run.outcome().isEmpty())
                 .map(JobRun::label)
                 .toList();
         return new JobReport(

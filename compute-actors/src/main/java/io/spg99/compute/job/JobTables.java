@@ -2,6 +2,7 @@ package io.spg99.compute.job;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.spg99.compute.log.ShownText;
 import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
     private static final int RESULT_BYTES = (2 * MOST_RUNS + 1) << 20;
 
     private static final int LONGEST_MESSAGE = 8000;
+    private static final int LONGEST_LABEL = 220;
 
     /** These override what the tenant has stored for its applications. */
     private static final String OPTIONS = "-c role=none -c search_path=pg_catalog -c spg99.job_scheduler=on"
@@ -163,7 +165,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
                                 run.id(),
                                 run.pid(),
                                 outcome.sqlState().isPresent() ? "failed" : "succeeded",
-                                literal(shortened(outcome.message())),
+                                literal(ShownText.shortened(outcome.message(), LONGEST_MESSAGE)),
                                 literal(outcome.at()))));
         request.running()
                 .forEach(run -> all.add(
@@ -191,7 +193,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
         }
         List<List<String>> found =
                 session.run(MAY_BECOME.formatted(literal(role)), RESULT_BYTES).orThrow();
-        String named = "role \"" + shortened(role) + "\"";
+        String named = "role \"" + ShownText.shortened(role, LONGEST_LABEL) + "\"";
         if (found.isEmpty()) {
             return Optional.of(named + " does not exist");
         }
@@ -238,12 +240,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
     }
 
     private static String label(String digits) {
-        String label = text(digits).replaceAll("\\p{Cc}", " ");
-        return label.substring(0, Math.min(label.length(), 220));
-    }
-
-    private static String shortened(String text) {
-        return text.length() <= LONGEST_MESSAGE ? text : text.substring(0, LONGEST_MESSAGE) + "…";
+        return ShownText.shortened(text(digits).replaceAll("\\p{Cc}", " "), LONGEST_LABEL);
     }
 
     private static Optional<Instant> time(String millis) {

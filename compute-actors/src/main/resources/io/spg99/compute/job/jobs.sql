@@ -89,7 +89,8 @@ BEGIN
     END IF;
     RAISE feature_not_supported USING
         MESSAGE = format('a job of database "%s" cannot run in database "%s"', current_database(), database),
-        HINT = 'Each database has its own server. Create the extension pg_cron in that database, and schedule the job there.';
+        HINT = 'Each database has its own server. Create the extension pg_cron in that database, and schedule the job there. '
+            'To run a restored job here, set its column "database" in cron.job to current_database().';
 END $$;
 
 -- The agent checks this again before each run, with SQL that the extension's owner cannot replace.
@@ -109,7 +110,9 @@ BEGIN
     ELSIF NOT pg_has_role(extension_owner, wanted.oid, 'SET') THEN
         RAISE insufficient_privilege USING
             MESSAGE = format('the owner of pg_cron cannot become role "%s", so it cannot start its jobs', username),
-            HINT = format('Run GRANT %I TO %s WITH SET TRUE.', username, extension_owner::regrole);
+            HINT = format(CASE WHEN pg_has_role(wanted.oid, extension_owner, 'MEMBER')
+                THEN 'Create the extension as %1$I, or give that role all objects of %2$s with REASSIGN OWNED BY %2$s TO %1$I.'
+                ELSE 'Run GRANT %I TO %s WITH SET TRUE.' END, username, extension_owner::regrole);
     ELSIF username <> current_user AND row_security_active('cron.job') THEN
         RAISE insufficient_privilege USING MESSAGE = 'only the owner of pg_cron can give a job to another role';
     ELSIF NOT has_database_privilege(wanted.oid, current_database(), 'CONNECT') THEN
@@ -179,8 +182,22 @@ CREATE TRIGGER cron_job_cache_invalidate AFTER INSERT OR UPDATE OR DELETE OR TRU
 -- A subscription fires only triggers for rows.
 CREATE TRIGGER cron_job_replicated AFTER INSERT OR UPDATE OR DELETE ON cron.job
     FOR EACH ROW EXECUTE FUNCTION cron.job_cache_invalidate();
-ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_change,
-    ENABLE ALWAYS TRIGGER cron_job_cache_invalidate, ENABLE REPLICA TRIGGER cron_job_replicated;
+
+-- Makes the triggers fire with any session_replication_role. ENABLE TRIGGER ALL undoes that, as at the end of a
+-- data-only restore, so each poll calls this again.
+CREATE FUNCTION cron.enable_triggers_always() RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'cron.job'::regclass AND tgname = 'cron_job_change' AND tgenabled = 'O') THEN
+        LOCK cron.job IN SHARE ROW EXCLUSIVE MODE NOWAIT;
+        ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_change,
+            ENABLE ALWAYS TRIGGER cron_job_cache_invalidate, ENABLE REPLICA TRIGGER cron_job_replicated;
+    END IF;
+EXCEPTION WHEN OTHERS THEN
+    -- Neither an open transaction nor an event trigger that forbids DDL may stop the jobs.
+    NULL;
+END $$;
+REVOKE ALL ON FUNCTION cron.enable_triggers_always FROM PUBLIC;
+SELECT cron.enable_triggers_always();
 
 -- The functions for users
 

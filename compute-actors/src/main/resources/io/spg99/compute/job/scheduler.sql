@@ -21,6 +21,7 @@ DECLARE
     most constant int := 500;
     planned int;
 BEGIN
+    PERFORM cron.enable_triggers_always();
     -- A restore without triggers can bring jobs that cannot run here.
     UPDATE cron.job SET active = false
     WHERE jobid IN (SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)

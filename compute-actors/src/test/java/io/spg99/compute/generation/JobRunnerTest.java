@@ -131,11 +131,14 @@ class JobRunnerTest {
         execute("UPDATE cron.job SET active = true");
         assertEquals("", execute("ALTER TABLE cron.job ENABLE TRIGGER ALL"));
         assertTrue(next().isPresent());
+        assertEquals("", execute("SET session_replication_role = replica; UPDATE cron.job SET active = false"));
+        assertEquals(Optional.empty(), next());
 
         jobsAreOn = false;
         assertEquals(
                 "no job runs in this database, because its setting jobs is off",
                 execute("SELECT cron.schedule('@daily', 'SELECT')"));
+        assertEquals("", execute("CREATE EXTENSION hstore; DROP EXTENSION hstore"));
         jobsAreOn = true;
         try (Connection reader = database.connect(writer, "-c spg99.read_only=on")) {
             SQLException refusal = assertThrows(

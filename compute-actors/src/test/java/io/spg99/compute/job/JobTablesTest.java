@@ -246,6 +246,8 @@ class JobTablesTest {
                 VALUES ('* * * * *', 'SELECT', 'tenant'), ('* * * * *', 'SELECT', 'alice')"""));
         assertEquals("failed|ERROR:  the owner of pg_cron cannot become role \"tenant\"\nsucceeded|1 row", runAll());
         assertEquals("alice", as("alice", "SELECT DISTINCT who FROM cron.seen"));
+        String refusal = sql("SELECT cron.schedule('@daily', 'SELECT')");
+        assertTrue(refusal.contains("REASSIGN OWNED BY alice TO tenant"), refusal);
 
         as("alice", "DROP TRIGGER spy ON cron.job_run_details; ALTER FUNCTION cron.plan_jobs RENAME TO other");
         assertThrows(IOException.class, this::poll);
@@ -269,6 +271,10 @@ class JobTablesTest {
         assertEquals("4|" + database, sql("SELECT jobid, database FROM cron.job WHERE active"));
         assertTrue(sql("SELECT cron.alter_job(1, active := true)").startsWith("0A000"));
         assertTrue(sql("UPDATE cron.job SET active = true WHERE jobid = 2").startsWith("0A000"));
+        assertTrue(
+                as(SUPERUSER, "SET session_replication_role = replica; UPDATE cron.job SET active = true")
+                        .startsWith("0A000"),
+                "the poll has restored the triggers");
         assertTrue(sql("SELECT cron.schedule('@daily', repeat('x', 1048577))").startsWith("54000"));
     }
 

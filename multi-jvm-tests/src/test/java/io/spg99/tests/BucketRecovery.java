@@ -59,7 +59,7 @@ public record BucketRecovery(Path data, Map<String, String> environment) {
     }
 
     /** Returns the report. */
-    String recover(String... options) throws IOException, InterruptedException {
+    public String recover(String... options) throws IOException, InterruptedException {
         return succeed(startRecover(options));
     }
 
@@ -113,7 +113,7 @@ public record BucketRecovery(Path data, Map<String, String> environment) {
     }
 
     /** Kills the platform, and deletes everything but its bucket. */
-    void destroy(DevProcess dev) throws IOException {
+    public void destroy(DevProcess dev) throws IOException {
         dev.kill();
         try (Stream<Path> parts = Files.list(data)) {
             for (Path part : parts.filter(path -> !path.endsWith("objects")).toList()) {

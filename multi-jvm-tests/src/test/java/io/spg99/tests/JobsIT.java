@@ -31,16 +31,6 @@ import org.junit.jupiter.api.Test;
 class JobsIT {
 
     private static final String DBS = "/v2/tenants/demo/dbs/";
-    private static final String TICKS = "CREATE TABLE tick (due timestamptz)";
-    private static final String TICK = "$$INSERT INTO tick SELECT current_setting('cron.due_at')::timestamptz$$";
-
-    /** Counts the due times of a job for every second that have no row, no failed run, and no late run. */
-    private static final String UNEXPLAINED = """
-            SELECT count(*) FROM generate_series((SELECT min(due) FROM tick), (SELECT max(due) FROM tick), '1 s') t
-            WHERE t NOT IN (TABLE tick) AND NOT EXISTS (
-                SELECT FROM cron.job_run_details WHERE start_time >= t AND (
-                    t >= substring(return_message FROM 'late run for all times since (.*)')::timestamptz
-                    OR (status = 'failed' AND start_time < t + interval '1 s')))""";
 
     private static Path directory;
     private static DevProcess dev;
@@ -65,8 +55,7 @@ class JobsIT {
 
     private static void createWithJob(String database, String schedule) throws SQLException {
         call("PUT", database, "{}");
-        execute(database, "CREATE EXTENSION pg_cron; " + TICKS);
-        execute(database, "SELECT cron.schedule('tick', '" + schedule + "', " + TICK + ")");
+        execute(database, TickJob.create(schedule));
     }
 
     private static void execute(String database, String sql) throws SQLException {
@@ -103,11 +92,11 @@ class JobsIT {
     }
 
     private static void awaitMoreTicks(String database) throws SQLException {
-        long before = number(database, "SELECT count(*) FROM tick");
+        long before = number(database, TickJob.RUNS);
         Awaitility.await("the job runs")
                 .atMost(Limits.HANG)
                 .pollInterval(Duration.ofMillis(300))
-                .until(() -> number(database, "SELECT count(*) FROM tick") > before + 1);
+                .until(() -> number(database, TickJob.RUNS) > before + 1);
     }
 
     @Test
@@ -165,8 +154,8 @@ class JobsIT {
         awaitMoreTicks("busy");
 
         execute("busy", "SELECT cron.unschedule('tick')");
-        assertEquals(0, number("busy", "SELECT count(*) - count(DISTINCT due) FROM tick"));
-        assertEquals(0, number("busy", UNEXPLAINED));
+        assertEquals(0, number("busy", TickJob.REPEATED));
+        assertEquals(0, number("busy", TickJob.UNEXPLAINED));
         assertTrue(describe("busy").path("next_job_at").isNull());
     }
 

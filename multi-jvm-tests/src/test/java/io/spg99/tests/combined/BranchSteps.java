@@ -99,6 +99,7 @@ final class BranchSteps {
         branch.copyFrom(source);
         branch.group = view.path("safekeeper_group").asInt();
         branch.isFull = parent.isFull;
+        branch.preloads = parent.preloads;
         branch.jobsOffSince = Optional.of(Instant.EPOCH);
         if (options.containsKey("keep_passwords")) {
             tenant.logInAsReader(name, source.readerPassword).close();

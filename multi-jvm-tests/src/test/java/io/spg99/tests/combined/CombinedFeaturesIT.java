@@ -19,11 +19,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs one {@link Scenario} for each seed, all on one platform. CONTRIBUTING.md explains the system properties. */
 @Slow
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CombinedFeaturesIT {
 
@@ -35,12 +40,19 @@ class CombinedFeaturesIT {
             List.of(
                     Step.SCHEDULE_JOB,
                     Step.CREATE_AND_DROP,
+                    Step.IMPORT,
                     Step.MASK,
                     Step.RESTORE_TABLE,
                     Step.RESTORE,
                     Step.SCHEDULE_JOB,
                     Step.RESTORE),
-            List.of(Step.SHARE_ROLE, Step.SCHEDULE_JOB, Step.CONSUME_SLOT, Step.CHANGE_BUILD, Step.UPGRADE));
+            List.of(
+                    Step.SHARE_ROLE,
+                    Step.PRELOAD,
+                    Step.SCHEDULE_JOB,
+                    Step.CONSUME_SLOT,
+                    Step.CHANGE_BUILD,
+                    Step.UPGRADE));
 
     static final int FIXED_LENGTH = 16;
     static final int LENGTH = 25;
@@ -69,6 +81,7 @@ class CombinedFeaturesIT {
 
     /** Each seed is a test of its own, so that the hang detector sees the progress of a long run. */
     @TestFactory
+    @Order(1)
     Stream<DynamicTest> whenStepsAreCombined_thenEveryRuleHoldsAfterEachOfThem() {
         long first = Seed.get();
         if (System.getProperty(STEPS) != null) {
@@ -87,6 +100,22 @@ class CombinedFeaturesIT {
         Stream<DynamicTest> fixed =
                 IntStream.range(0, OPENINGS.size()).mapToObj(n -> test(first + n, OPENINGS.get(n), FIXED_LENGTH));
         return Rounds.all() ? Stream.concat(fixed, untilAllPairsAreCovered(first + OPENINGS.size())) : fixed;
+    }
+
+    @Test
+    @Order(2)
+    void givenAJobAndALibrary_whenThePlatformIsRecovered_thenTheJobRunsOnlyWhenTurnedOn() throws Exception {
+        try (Tenant tenant = new Tenant(platform.dev(), "recovered")) {
+            Scenario scenario = new Scenario(tenant, Seed.get());
+            if (scenario.root.group != 1) {
+                scenario.take(Step.MOVE);
+            }
+            scenario.take(Step.PRELOAD);
+            scenario.take(Step.SCHEDULE_JOB);
+            CopySteps.recover(scenario, platform);
+            scenario.take(Step.SCALE);
+            scenario.take(Step.SCHEDULE_JOB);
+        }
     }
 
     private Stream<DynamicTest> untilAllPairsAreCovered(long first) {

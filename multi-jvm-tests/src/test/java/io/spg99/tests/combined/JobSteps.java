@@ -65,6 +65,15 @@ final class JobSteps {
         }
     }
 
+    static void checkImport(Tenant tenant, Model source, String copy, Connection session) throws SQLException {
+        if (source.contents.hasJob) {
+            checkCopy(tenant, source, copy, session);
+        } else {
+            assertEquals(
+                    "true", tenant.view(copy).path(SETTING).asText(), "whether jobs are on in an import without any");
+        }
+    }
+
     private static long runs(Connection session, String condition) throws SQLException {
         return FirstColumn.number(session, "SELECT count(*) FROM cron.job_run_details WHERE " + condition);
     }

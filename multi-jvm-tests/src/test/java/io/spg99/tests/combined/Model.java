@@ -48,6 +48,7 @@ final class Model {
     String size = "L1";
     int group;
     int replicas;
+    boolean preloads;
 
     /** The storage limit is below the database's size. */
     boolean isFull;

@@ -22,6 +22,7 @@ final class Rules {
         if (!database.isAsleep) {
             rowsAndDefaultsAreTheModels(tenant, database);
             slotsAreTheModels(tenant, database);
+            assertEquals(database.preloads, ServerSteps.hasLibrary(tenant.session(database)), "the preloaded library");
             if (database.sharedPassword.isPresent()) {
                 tenant.logIn(RoleSteps.SHARED, database.name, database.sharedPassword.get())
                         .close();

@@ -35,6 +35,21 @@ final class ServerSteps {
         return database.size;
     }
 
+    static String preload(Scenario scenario, Model database) {
+        database.preloads = !database.preloads;
+        String libraries = database.preloads ? "auto_explain" : "none";
+        scenario.tenant.set(database, "preload_libraries", libraries);
+        Tenant.await("a writer with the libraries")
+                .until(() -> hasLibrary(scenario.tenant.session(database)) == database.preloads);
+        scenario.tenant.awaitView(
+                database, view -> view.path("scale_state").asText().matches("STEADY|COOLDOWN"));
+        return libraries;
+    }
+
+    static boolean hasLibrary(Connection session) throws SQLException {
+        return FirstColumn.text(session, "SHOW shared_preload_libraries").contains("auto_explain");
+    }
+
     /** Kills the server while a transaction has deleted all rows. */
     static String killWriter(Scenario scenario, Model database) throws SQLException {
         Tenant tenant = scenario.tenant;

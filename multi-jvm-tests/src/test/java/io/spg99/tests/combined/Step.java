@@ -17,6 +17,8 @@ enum Step {
     SHARE_ROLE(RoleSteps::share),
     CONSUME_SLOT(SlotSteps::consume),
     SCHEDULE_JOB(JobSteps::schedule),
+    IMPORT(CopySteps::importCopy),
+    PRELOAD(ServerSteps::preload),
     SLEEP(ServerSteps::sleep),
     SCALE(ServerSteps::scale),
     KILL_WRITER(ServerSteps::killWriter),

@@ -35,7 +35,8 @@ final class StepChoice {
                                             .orElseThrow())
                                     // A short run should take every step before it repeats one.
                                     .thenComparingInt(step ->
-                                            Arrays.stream(planned[index(step)]).sum()));
+                                            Arrays.stream(planned[index(step)]).sum()
+                                                    + (!plan.isEmpty() && step == plan.getLast() ? 1 : 0)));
             after[index(next)]++;
             plan.add(next);
         }

@@ -1,11 +1,14 @@
 package io.spg99.tests.combined;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.postgres.BuildDirectories;
+import io.spg99.tests.Cli;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.ApiClient;
 import io.spg99.tests.process.DevProcess;
@@ -31,7 +34,7 @@ final class Tenant implements AutoCloseable {
 
     final String name;
     final String password;
-    private final DevProcess dev;
+    private DevProcess dev;
     private final String owner;
     private final Map<String, Connection> sessions = new HashMap<>();
 
@@ -73,6 +76,20 @@ final class Tenant implements AutoCloseable {
 
     ApiClient api() {
         return dev.api();
+    }
+
+    void continueOn(DevProcess recovered) {
+        dev = recovered;
+    }
+
+    /** Runs {@code ./spg99} with the client programs of the platform's builds, and returns its output. */
+    String command(String... arguments) {
+        Map<String, String> builds = Map.of(
+                BuildDirectories.VARIABLE,
+                dev.data().resolveSibling(TwoGroups.BUILDS).toString());
+        return assertDoesNotThrow(() -> new Cli(dev).run(builds, arguments))
+                .good()
+                .out();
     }
 
     /** Returns a client with a new branch key of that database. */

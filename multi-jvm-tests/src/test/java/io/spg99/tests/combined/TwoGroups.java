@@ -2,6 +2,7 @@ package io.spg99.tests.combined;
 
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.tests.BucketRecovery;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
 import io.spg99.tests.process.DevProcess;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** A {@code dev} with two added PostgreSQL builds and its own Safekeepers, and a second group in three more processes. */
 final class TwoGroups implements AutoCloseable {
 
+    static final String BUILDS = "builds";
+
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);
 
     /** No step ends a node. The steps change sizes in quick succession, and try passwords that must fail. */
@@ -32,21 +35,21 @@ final class TwoGroups implements AutoCloseable {
             """;
 
     private final Path directory = DevProcess.temporaryDirectory();
+    private final Path data = directory.resolve("data");
+    private final String settings =
+            Files.writeString(directory.resolve("settings.conf"), SETTINGS).toString();
+    private final int port = ReservedPorts.next();
     private final Map<String, Path> nodes = new LinkedHashMap<>();
     private final List<SafekeeperProcess> safekeepers = new ArrayList<>();
+    private Map<String, String> builds = Map.of();
     private @Nullable DevProcess dev;
 
     TwoGroups() throws IOException {}
 
     void start() throws IOException {
-        Map<String, String> builds = InstalledTools.withBothVersions(directory.resolve("builds"));
-        String settings =
-                Files.writeString(directory.resolve("settings.conf"), SETTINGS).toString();
-        Path data = directory.resolve("data");
-        int port = ReservedPorts.next();
+        builds = InstalledTools.withBothVersions(directory.resolve(BUILDS));
         nodes.put("dev", data);
-        dev = DevProcess.start(
-                data, builds, "--config", settings, "--cluster-port", String.valueOf(port), "--idle-timeout", "never");
+        startDev();
         for (String id : List.of("sk1", "sk2", "sk3")) {
             nodes.put(SECOND.qualify(id), SafekeeperProcess.directory(data, SECOND.qualify(id)));
             safekeepers.add(SafekeeperProcess.startInGroup(data, id, port, SECOND, "--config", settings));
@@ -62,6 +65,23 @@ final class TwoGroups implements AutoCloseable {
                         == safekeepers.size());
     }
 
+    void startDev() throws IOException {
+        dev = DevProcess.start(
+                data, builds, "--config", settings, "--cluster-port", String.valueOf(port), "--idle-timeout", "never");
+    }
+
+    /** Destroys all nodes when the bucket has this database, and returns the report of their recovery. */
+    String recoverFromBucket(String database) throws IOException, InterruptedException {
+        BucketRecovery recovery = new BucketRecovery(data, builds);
+        recovery.backUpKeys();
+        recovery.awaitCheck(database);
+        killNodes();
+        recovery.destroy(dev());
+        nodes.clear();
+        nodes.put("recovered", data);
+        return recovery.recover("--yes", "--force");
+    }
+
     DevProcess dev() {
         return Objects.requireNonNull(dev, "dev");
     }
@@ -72,8 +92,7 @@ final class TwoGroups implements AutoCloseable {
                 .toList();
     }
 
-    @Override
-    public void close() throws IOException {
+    private void killNodes() throws IOException {
         if (dev != null) {
             dev.kill();
         }
@@ -81,6 +100,11 @@ final class TwoGroups implements AutoCloseable {
         for (Map.Entry<String, Path> node : nodes.entrySet()) {
             NodeLogs.keep(directory, node.getKey(), node.getValue());
         }
+    }
+
+    @Override
+    public void close() throws IOException {
+        killNodes();
         FileTree.delete(directory);
     }
 }

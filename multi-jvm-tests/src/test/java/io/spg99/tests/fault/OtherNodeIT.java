@@ -10,6 +10,7 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.Limits;
+import io.spg99.tests.TickJob;
 import io.spg99.tests.ledger.Ledger;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.GenerationNodeProcess;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +80,7 @@ class OtherNodeIT {
     void givenClientsAtWorkOverAWriterOnTheOtherNode_whenEitherNodeIsLost_thenOneWriterServesAndNothingIsLost()
             throws Exception {
         TestDatabase database = platform.createDatabase();
+        database.execute(TickJob.create("1 second"));
         try (GenerationNodeProcess node = platform.startGenerationNode(other, List.of());
                 Ledger ledger = database.openLedger(8, 100)) {
             move(database, "L2");
@@ -85,7 +88,9 @@ class OtherNodeIT {
             ledger.awaitProgress(100);
             assertEquals(Map.of(), ledger.failures());
 
+            awaitRunOfJob(database);
             loseTheProgram(database, ledger);
+            awaitRunOfJob(database);
             long generation = database.generation();
             node.kill();
             database.awaitReadyAfter(generation);
@@ -96,10 +101,19 @@ class OtherNodeIT {
                     .until(() -> PostgresProcesses.workingBelow(other).isEmpty());
             ledger.stop();
             ledger.verify();
+            awaitRunOfJob(database);
+            database.execute("SELECT cron.unschedule('tick')");
+            assertEquals(0, database.number(TickJob.REPEATED));
+            assertEquals(0, database.number(TickJob.UNEXPLAINED));
         }
     }
 
-    /** Those who take its place know nothing of what it had on the other node, which ends that and joins them. */
+    private static void awaitRunOfJob(TestDatabase database) throws SQLException {
+        long before = database.number(TickJob.RUNS);
+        Awaitility.await("a run of the job").atMost(Limits.HANG).until(() -> database.number(TickJob.RUNS) > before);
+    }
+
+    /** The new {@code dev} does not know the other node's servers. That node ends them, and joins it. */
     private void loseTheProgram(TestDatabase database, Ledger ledger) throws Exception {
         platform.killDev();
         int log = platform.log().length();

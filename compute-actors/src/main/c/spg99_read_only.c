@@ -13,8 +13,9 @@
  */
 #define _GNU_SOURCE
 #include <string.h>
+#include <strings.h>
 
-#include "spg99_postgres.h"
+#include "spg99_builtins.h"
 
 PG_MODULE_MAGIC;
 
@@ -56,6 +57,10 @@ static const char *const refused_functions[] = {
 static ProcessUtility_hook_type next_utility;
 static object_access_hook_type next_object_access;
 static GucBoolCheckHook next_transaction_check;
+static PGFunction next_set_config;
+
+/* Whether pgaudit is preloaded. A database's own libraries are loaded before this one. */
+static bool has_audit;
 
 /* The value of PARAMETER. */
 static bool requested;
@@ -87,6 +92,46 @@ parameter(const char *name)
     return (struct config_bool *) find_option(name, false, false, ERROR);
 }
 
+/*** The audit ***/
+
+/*
+ * The owner may set pgaudit's parameters, but the SQL of this session must not turn its own audit off. The SET clause
+ * of a function still applies, because this session cannot have written it.
+ */
+static bool
+is_audit_parameter(const char *name)
+{
+    return name != NULL && strncasecmp(name, "pgaudit.", strlen("pgaudit.")) == 0;
+}
+
+static void
+check_parameter(const char *name)
+{
+    if (has_audit && is_audit_parameter(name))
+        refuse(psprintf("change %s", name));
+}
+
+static Datum
+checked_set_config(FunctionCallInfo call)
+{
+    if (is_enforced() && !call->args[0].isnull)
+        check_parameter(text_to_cstring((const text *) call->args[0].value));
+    return next_set_config(call);
+}
+
+/* A login trigger may have turned the audit on. */
+static void
+exempt_audit_from_reset_all(void)
+{
+    int count;
+    struct config_generic **all = get_guc_variables(&count);
+
+    for (int i = 0; i < count; i++)
+        if (is_audit_parameter(all[i]->name))
+            all[i]->flags |= GUC_NO_RESET_ALL;
+    pfree(all);
+}
+
 /*** Transactions ***/
 
 static bool
@@ -107,22 +152,6 @@ keep_default(bool *read_only, void **extra, GucSource source)
     return true;
 }
 
-/* The owner may set these, but the SQL of this session must not turn its own audit off. */
-static void
-fix_audit_parameters(void)
-{
-    int count;
-    struct config_generic **all;
-
-    if (find_option("pgaudit.log", false, true, ERROR) == NULL)
-        return;
-    all = get_guc_variables(&count);
-    for (int i = 0; i < count; i++)
-        if (all[i]->context == PGC_SUSET && strncmp(all[i]->name, "pgaudit.", strlen("pgaudit.")) == 0)
-            all[i]->context = PGC_BACKEND;
-    pfree(all);
-}
-
 static void
 begin_enforcing(void)
 {
@@ -135,7 +164,8 @@ begin_enforcing(void)
     usual->check_hook = keep_default;
     next_transaction_check = current->check_hook;
     current->check_hook = check_transaction;
-    fix_audit_parameters();
+    if (has_audit)
+        exempt_audit_from_reset_all();
     phase = LOGGED_IN;
 }
 
@@ -203,6 +233,8 @@ read_only_utility(PlannedStmt *planned, const char *text, bool read_only_tree, P
 {
     if (is_enforced() && !is_allowed(planned->utilityStmt))
         refuse(psprintf("execute %s", GetCommandTagName(CreateCommandTag(planned->utilityStmt))));
+    if (is_enforced() && planned->utilityStmt->type == T_VariableSetStmt)
+        check_parameter(((const VariableSetStmt *) planned->utilityStmt)->name);
     next_utility(planned, text, read_only_tree, context, parameters, environment, destination, completion);
 }
 
@@ -263,4 +295,7 @@ _PG_init(void)
     next_object_access = object_access_hook;
     object_access_hook = read_only_object_access;
     RegisterXactCallback(read_only_transaction, NULL);
+    has_audit = find_option("pgaudit.log", false, true, ERROR) != NULL;
+    if (has_audit)
+        next_set_config = replace_builtin(F_SET_CONFIG, checked_set_config);
 }

@@ -11,7 +11,8 @@
 #define CREATE_DATABASE "POST /v2/tenants/{tenant}/dbs"
 #define SCALE "POST /v2/tenants/{tenant}/dbs/{database}/scale"
 
-#define EXTENSIONS "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted shows what can be created."
+#define EXTENSIONS \
+    "SELECT DISTINCT name FROM pg_available_extension_versions WHERE trusted OR NOT superuser shows what can be created."
 /* A writer's library spg99_databases takes these statements first, so only the script of a branch gets this hint. */
 #define NO_SIBLINGS "A prepare script cannot create, drop or rename a database. Leave the statement out."
 #define FILES "The server's files are not available. Send data through the client: \\copy, \\lo_import or \\lo_export."
@@ -144,7 +145,8 @@ hint_for(const ErrorData *error)
     if (error->sqlerrcode == ERRCODE_INSUFFICIENT_PRIVILEGE)
         return hint_for_privilege(error);
     if (needs_preloading(error))
-        return "Add the library to the database's setting preload_libraries.";
+        return "Add the library to the database's setting preload_libraries. A running database needs some seconds to "
+               "apply it, and 'spg99 db set --wait' waits for that.";
     if (error->sqlerrcode == ERRCODE_CANT_CHANGE_RUNTIME_PARAM && begins_with(error->message, "parameter \""))
         return "The platform configures the server. Memory and connections come with the size: " SCALE ".";
     if ((error->sqlerrcode == ERRCODE_UNDEFINED_OBJECT && begins_with(error->message, "tablespace \"")) ||

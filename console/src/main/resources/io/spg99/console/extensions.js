@@ -13,7 +13,7 @@ import { t } from './words.js';
 const EXTENSIONS = `SELECT e.name, coalesce(e.installed_version, e.default_version) AS version,
     e.installed_version IS NOT NULL AS "isEnabled", coalesce(e.comment, '') AS comment
   FROM pg_available_extensions e
-  WHERE e.installed_version IS NOT NULL OR e.name IN (SELECT name FROM pg_available_extension_versions WHERE trusted AND name !~ 'plperl')
+  WHERE e.installed_version IS NOT NULL OR e.name IN (SELECT name FROM pg_available_extension_versions WHERE (trusted OR NOT superuser) AND name !~ 'plperl')
   ORDER BY 3 DESC, 1`;
 
 export class ExtensionsPage {

@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.Machines;
+import io.spg99.tests.process.WriterAgent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -143,11 +145,21 @@ class DebianExtensionsIT {
         preload("app", "pgaudit, auto_explain");
         await().ignoreExceptions().untilAsserted(() -> tenant.execute("app", "CREATE EXTENSION pgaudit"));
         tenant.execute("app", "ALTER DATABASE app SET pgaudit.log = 'ddl, role'");
-        tenant.execute("app", "CREATE TABLE audited ()");
+        tenant.execute(
+                "app",
+                "CREATE TABLE audited ()",
+                "CREATE FUNCTION own_audit() RETURNS text SET pgaudit.log = read RETURN current_setting('pgaudit.log')");
         try (Connection other = connectAsOther();
                 Connection readOnly = connectReadOnly()) {
             assertRefused("42501", other, "SET pgaudit.log = 'none'");
-            assertRefused("55P02", readOnly, "SELECT set_config('pgaudit.log', 'none', false)");
+            for (String attempt : List.of(
+                    "SELECT set_config('PGAudit.log', 'none', false)",
+                    "UPDATE pg_settings SET setting = 'none' WHERE name = 'pgaudit.log'",
+                    "DO 'BEGIN SET LOCAL pgaudit.log = none; END'",
+                    "RESET pgaudit.log")) {
+                assertRefused("25006", readOnly, attempt);
+            }
+            assertEquals("read", FirstColumn.text(readOnly, "SELECT own_audit()"));
             execute(readOnly, "RESET ALL");
             assertEquals("ddl, role", FirstColumn.text(readOnly, "SHOW pgaudit.log"));
         }
@@ -161,6 +173,30 @@ class DebianExtensionsIT {
         assertTrue(tenant.refused("55000", "app", "CREATE TABLE later ()").contains("setting preload_libraries"));
         tenant.execute(
                 "app", "DROP EXTENSION pgaudit", "ALTER DATABASE app RESET pgaudit.log", "CREATE TABLE later ()");
+    }
+
+    @Test
+    void anImportCopiesPartman_andPgauditIfItsLibraryIsChosen() throws Exception {
+        preload("app", "pgaudit");
+        tenant.execute("app", """
+                CREATE EXTENSION pgaudit; ALTER DATABASE app SET pgaudit.log = role;
+                CREATE SCHEMA partman; CREATE EXTENSION pg_partman SCHEMA partman;
+                CREATE TABLE event (at timestamptz NOT NULL) PARTITION BY RANGE (at);
+                SELECT partman.create_parent('public.event', 'at', '1 day')""");
+        Cli cli = new Cli(dev);
+        String source = cli.run("dsn", tenant.name() + "/app").good().out().strip();
+        String copy = tenant.name() + "/copy";
+
+        Cli.Outcome refused = cli.run("db", "import", copy, "--from", source);
+        assertEquals(1, refused.exitCode(), refused::toString);
+        assertTrue(refused.err().contains("--preload-libraries pgaudit"), refused::toString);
+
+        String report = cli.run("db", "import", copy, "--from", source, "--preload-libraries", "pgaudit")
+                .good()
+                .err();
+        assertFalse(report.contains("the platform manages them"), report);
+        assertEquals("role", tenant.query("copy", "SHOW pgaudit.log"));
+        assertEquals("public.event", tenant.query("copy", "SELECT parent_table FROM partman.part_config"));
     }
 
     @Test
@@ -303,8 +339,10 @@ class DebianExtensionsIT {
 
     @Test
     void pgRepackShrinksATable_andItsTriggerIsNoSuperuser() throws Exception {
-        tenant.execute("app", "CREATE EXTENSION pg_repack", ITEMS, "DELETE FROM item WHERE id < 2000");
+        tenant.execute("app", "CREATE EXTENSION pg_repack; CREATE EXTENSION pg_hint_plan", ITEMS);
         program("pg_repack", "--no-superuser-check", "--table=item");
+        tenant.execute("app", "DELETE FROM item WHERE id < 2000");
+        program("pg_repack", "--no-superuser-check");
         assertEquals("8192 2000", tenant.query("app", "SELECT pg_relation_size('item') || ' ' || n FROM item"));
 
         // These are the objects with which pg_repack records the writes during its run.
@@ -326,12 +364,23 @@ class DebianExtensionsIT {
     @Test
     void aSlotOfWal2jsonSurvivesASleep_andHidesThePlatformsMessages() throws Exception {
         tenant.put("app", "{\"logical_replication\": true}");
+        tenant.execute("app", "CREATE TABLE item (id int PRIMARY KEY)");
+        program("pg_recvlogical", "-d", "app", "--slot=streamed", "--create-slot", "--plugin=wal2json");
         tenant.execute(
                 "app",
-                "CREATE TABLE item (id int PRIMARY KEY)",
                 "SELECT pg_create_logical_replication_slot('changes', 'wal2json')",
                 "INSERT INTO item SELECT generate_series(1, 2000)",
                 "TRUNCATE item");
+        String end = tenant.query("app", "SELECT pg_current_wal_lsn()");
+        JsonNode view = dev.api().database(tenant.name(), "app");
+        assertEquals(
+                0,
+                WriterAgent.of(
+                                dev.data(),
+                                view.path("id").asText(),
+                                view.path("generation").asLong())
+                        .number("SELECT count(*) FROM spg99_slots.slot WHERE plugin = 'wal2json'"),
+                "the slots whose plugin an older node would load");
         dev.api().stop(tenant.name(), "app");
         try (Connection owner = tenant.connect("app")) {
             // The transaction is then large enough for PostgreSQL to stream it, if the plugin seemed able to.
@@ -341,5 +390,9 @@ class DebianExtensionsIT {
                     FROM pg_logical_slot_get_changes('changes', NULL, NULL, 'format-version', '2', 'include-transaction', 'off')
                     GROUP BY data::json ->> 'action' ORDER BY 1"""));
         }
+        assertEquals(
+                "wal2json", tenant.query("app", "SELECT plugin FROM pg_replication_slots WHERE slot_name = 'changes'"));
+        assertTrue(program("pg_recvlogical", "-d", "app", "--slot=streamed", "--start", "--endpos=" + end, "--file=-")
+                .contains("\"columnvalues\":[2000]"));
     }
 }

@@ -165,7 +165,7 @@ public record StoredSettings(List<Setting> settings) {
     /** Names the settings that only a superuser can store, as the source's {@code pg_settings} tells. */
     List<Finding> refused(Connection source) throws SQLException {
         List<String> refused = Sql.strings(source, """
-                SELECT lower(name) FROM pg_settings WHERE context <> 'user'
+                SELECT lower(name) FROM pg_settings WHERE context <> 'user' AND name !~ '^(pgaudit|auto_explain)[.]'
                 AND name NOT IN ('log_min_duration_statement', 'session_replication_role', 'cron.timezone')""");
         return Finding.about(
                 settings.stream()

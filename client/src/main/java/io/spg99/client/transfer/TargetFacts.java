@@ -44,7 +44,8 @@ public final class TargetFacts {
 
     private static final String CREATABLE = """
             SELECT name FROM pg_available_extension_versions
-            WHERE trusted AND (name <> 'pgaudit' OR EXISTS (SELECT FROM pg_settings WHERE name = 'pgaudit.log'))""";
+            WHERE (trusted OR NOT superuser)
+            AND (name <> 'pgaudit' OR EXISTS (SELECT FROM pg_settings WHERE name = 'pgaudit.log'))""";
 
     private static final Set<String> COLLATIONS = Set.of("default", "C", "POSIX", "ucs_basic", "unicode", "pg_c_utf8");
 
@@ -172,7 +173,7 @@ public final class TargetFacts {
         findings.addAll(
                 addable(
                         only(missing, PGAUDIT::equals),
-                        "Add --preload-libraries pgaudit if the operator has installed it, or else --exclude-extension pgaudit."));
+                        "It needs the operator's package and --preload-libraries pgaudit, or else --exclude-extension pgaudit."));
         findings.addAll(addable(
                 only(
                         missing,

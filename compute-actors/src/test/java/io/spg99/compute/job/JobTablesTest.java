@@ -246,7 +246,9 @@ class JobTablesTest {
                 VALUES ('* * * * *', 'SELECT', 'tenant'), ('* * * * *', 'SELECT', 'alice')"""));
         assertEquals("failed|ERROR:  the owner of pg_cron cannot become role \"tenant\"\nsucceeded|1 row", runAll());
         assertEquals("alice", as("alice", "SELECT DISTINCT who FROM cron.seen"));
-        String refusal = sql("SELECT cron.schedule('@daily', 'SELECT')");
+        String refusal = sql("""
+                DO $$ DECLARE hint text; BEGIN PERFORM cron.schedule('@daily', 'SELECT');
+                EXCEPTION WHEN insufficient_privilege THEN GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT; RAISE '%', hint; END $$""");
         assertTrue(refusal.contains("REASSIGN OWNED BY alice TO tenant"), refusal);
 
         as("alice", "DROP TRIGGER spy ON cron.job_run_details; ALTER FUNCTION cron.plan_jobs RENAME TO other");

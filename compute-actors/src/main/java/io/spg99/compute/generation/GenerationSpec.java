@@ -60,6 +60,9 @@ public record GenerationSpec(
     /** As {@code wantedSince}, this marks the replacement of a lost writer, and puts it first in every queue. */
     public static final Instant FIRST = Instant.EPOCH;
 
+    /** As {@code wantedSince}, this marks a wake for scheduled jobs. It queues from its arrival, like any future time. */
+    public static final Instant FOR_JOBS = Instant.parse("9999-01-01T00:00:00Z");
+
     /** The ID of the platform's own database. */
     public static final String SYSTEM_DATABASE_ID = "system";
 
@@ -310,6 +313,10 @@ public record GenerationSpec(
     /** A candidate. */
     public boolean prepareOnly() {
         return writer.isPresent();
+    }
+
+    boolean isForJobs() {
+        return wantedSince.filter(FOR_JOBS::equals).isPresent();
     }
 
     Urgency urgency() {

@@ -85,7 +85,8 @@ final class ServerProvisioner implements AutoCloseable {
         boolean fits = spec.profile().equals(spareProfile)
                 && !spec.logical()
                 && spec.libraries().isEmpty();
-        Optional<PostgresProcess> server = held && fits && run.spareHasSocketDirectory(spec)
+        // Jobs leave it to the next client, who would notice the slower start.
+        Optional<PostgresProcess> server = held && fits && !spec.isForJobs() && run.spareHasSocketDirectory(spec)
                 ? spares.take(spec.image(), programs, pgdata)
                 : Optional.empty();
         if (server.isEmpty()) {

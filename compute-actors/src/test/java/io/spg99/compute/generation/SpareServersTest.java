@@ -81,6 +81,21 @@ class SpareServersTest {
     }
 
     @Test
+    void givenWaitingServer_whenADatabaseWakesForJobs_thenItGoesOnWaiting() throws Exception {
+        TestDatabase database = new TestDatabase(KIT);
+        database.wantedSince = Optional.of(GenerationSpec.FOR_JOBS);
+        try (ComputeNode node = warm(database)) {
+            ProcessHandle spare = waiting(node);
+
+            TestDatabase.Run run = database.start(2, node);
+
+            run.configured();
+            assertEquals(spare, waiting(node));
+            assertTrue(run.stop().orderly());
+        }
+    }
+
+    @Test
     void givenWaitingServerWasKilled_whenGenerationStarts_thenItHasAnother() throws Exception {
         TestDatabase database = new TestDatabase(KIT);
         try (ComputeNode node = warm(database)) {

@@ -23,6 +23,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +58,7 @@ final class TestDatabase {
     ComputeSettings settings = ComputeSettings.defaults();
     Profile profile = Profile.L1;
     boolean logical;
+    Optional<Instant> wantedSince = Optional.empty();
     List<String> libraries = List.of();
     Optional<String> locale = Optional.empty();
     /** Version of the managed configuration that the next generation is told of. */
@@ -134,7 +136,7 @@ final class TestDatabase {
                     profile,
                     OptionalInt.empty(),
                     0,
-                    Optional.empty(),
+                    wantedSince,
                     0,
                     Optional.empty(),
                     logical,

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.StartQueue;
 import io.spg99.compute.job.JobReport;
 import io.spg99.gateway.pool.PoolsCommand;
@@ -121,6 +122,8 @@ class JobSchedulerTest {
                 List.of(Optional.of(world.clock.instant().plus(HOUR).truncatedTo(ChronoUnit.MINUTES))),
                 world.catalog.nextJobs);
         assertEquals(List.of(), world.catalog.jobsInDoubt);
+        assertEquals(
+                Optional.of(GenerationSpec.FOR_JOBS), world.started.getLast().wantedSince());
         assertTrue(world.scheduler.wakes().join(Instant.EPOCH, () -> {}).isAdmitted(), "the next database may wake");
     }
 

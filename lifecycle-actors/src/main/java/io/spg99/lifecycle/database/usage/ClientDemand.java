@@ -246,7 +246,10 @@ public final class ClientDemand {
 
     /** Returns the time by which the next writer is ordered in its node's queues. */
     public Optional<Instant> placeInQueue() {
-        return replacing ? Optional.of(GenerationSpec.FIRST) : wantedSince;
+        if (replacing) {
+            return Optional.of(GenerationSpec.FIRST);
+        }
+        return wantedSince.isEmpty() && isOnlyForJobs() ? Optional.of(GenerationSpec.FOR_JOBS) : wantedSince;
     }
 
     /** A wake on request has no client that says since when it waits. */

@@ -327,6 +327,10 @@ class RecoveryIT {
                 Ledger ledger = new Ledger(dev.jdbcUrl(), dev.user(), dev.password())) {
             replayable = createWithSnapshot(dev, "replayable");
             timeline = createWithSnapshot(dev, "damaged");
+            // The earlier snapshot has a layer of its own, and is no help when that is lost too.
+            sql(dev, "damaged", "DROP TABLE t; CREATE TABLE t AS SELECT generate_series(1, 1000) AS x");
+            dev.api().stop("demo", "damaged");
+            dev.api().awaitSnapshot("demo", "damaged", Limits.HANG);
             ledger.createTable();
             ledger.start(1);
             recovery.backUpKeys();

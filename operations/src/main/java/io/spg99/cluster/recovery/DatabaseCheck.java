@@ -215,20 +215,30 @@ final class DatabaseCheck {
                 : fallback(timeline, newest.get()).map(Fallback::missing).orElse(Set.of());
     }
 
+    /** A seal also tries an earlier snapshot that lacks objects, but a verdict must not count on its success. */
     private Optional<Fallback> fallback(TimelineBase timeline, Manifest chosen) throws IOException {
-        return new FallbackSearch(bucket, timeline, new SnapshotDamage(bucket, this::suspects)).best(chosen);
+        Optional<Fallback> best =
+                new FallbackSearch(bucket, timeline, new SnapshotDamage(bucket, this::suspects)).best(chosen);
+        Optional<Manifest> start = best.flatMap(Fallback::start);
+        return start.isEmpty() || missingObjects(start.get()).isEmpty() ? best : Optional.empty();
     }
 
     private Set<String> suspects(Manifest manifest) throws IOException {
-        Parallel.map(new SnapshotStore(bucket, manifest.timeline()).objectsOf(manifest), REQUESTS_AT_ONCE, object -> {
+        damaged.addAll(missingObjects(manifest));
+        return damaged;
+    }
+
+    private List<String> missingObjects(Manifest manifest) throws IOException {
+        List<StoredObject> objects = new SnapshotStore(bucket, manifest.timeline()).objectsOf(manifest);
+        List<Optional<String>> keys = Parallel.map(objects, REQUESTS_AT_ONCE, object -> {
             try {
-                return requireObject(object);
+                requireObject(object);
+                return Optional.empty();
             } catch (FileNotFoundException | EOFException e) {
-                damaged.add(object.key());
-                return new byte[0];
+                return Optional.of(object.key());
             }
         });
-        return damaged;
+        return keys.stream().flatMap(Optional::stream).toList();
     }
 
     private Assessment checkTimeline(TimelineOwner owner, Base base, Lsn inJournal) throws IOException {

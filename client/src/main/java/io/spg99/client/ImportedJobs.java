@@ -31,7 +31,7 @@ record ImportedJobs(Call call, Progress progress) {
             long total = (long) jobs.number("total");
             String has = "%s has %s, in the time zone %s."
                     .formatted(name, Plural.of(total, "scheduled job"), jobs.text("time_zone"));
-            if (total > 0 && !replacesSource) {
+            if (total > 0 && !replacesSource && !database.isTrue(SETTING)) {
                 progress.say("%s Its jobs are off, so that they do not run both here and at the source. %s"
                         .formatted(has, JobsCommand.howToTurnOn(name)));
                 return;

@@ -158,6 +158,15 @@ class JobsCommandTest {
     }
 
     @Test
+    void jobsThatAreOnAtTheEndOfAnImportAreNotCalledOff_andNeedNoChange() {
+        shop.with("jobs", true);
+        answerWith(true, Json.parse(JOBS));
+
+        assertContains(endImport(false), "are on now", "unschedule them there");
+        assertEquals(List.of(), platform.changes);
+    }
+
+    @Test
     void anImportIntoThePreviousReleaseLeavesTheSettingAlone_andARefusalIsOnlyAWarning() {
         assertEquals("", endImport(true));
         assertEquals(List.of(), platform.changes);

@@ -187,7 +187,8 @@ CREATE TRIGGER cron_job_replicated AFTER INSERT OR UPDATE OR DELETE ON cron.job
 -- data-only restore, so each poll calls this again.
 CREATE FUNCTION cron.enable_triggers_always() RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-    IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'cron.job'::regclass AND tgname = 'cron_job_change' AND tgenabled = 'O') THEN
+    IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'cron.job'::regclass AND tgenabled = 'O'
+               AND tgname IN ('cron_job_check', 'cron_job_change', 'cron_job_cache_invalidate', 'cron_job_replicated')) THEN
         LOCK cron.job IN SHARE ROW EXCLUSIVE MODE NOWAIT;
         ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_change,
             ENABLE ALWAYS TRIGGER cron_job_cache_invalidate, ENABLE REPLICA TRIGGER cron_job_replicated;
@@ -217,6 +218,8 @@ BEGIN
     ON CONFLICT ON CONSTRAINT jobname_username_uniq
         DO UPDATE SET schedule = excluded.schedule, command = excluded.command, database = excluded.database
     RETURNING jobid INTO stored;
+    -- A restore that has failed can leave the triggers disabled.
+    SET LOCAL spg99.jobs_changed = on;
     RETURN stored;
 END $$;
 
@@ -265,6 +268,7 @@ BEGIN
     IF NOT FOUND THEN
         RAISE internal_error USING MESSAGE = format('Job %s does not exist or you don''t own it', job_id);
     END IF;
+    SET LOCAL spg99.jobs_changed = on;
 END $$;
 
 -- Migrations catch the errors of these two by pg_cron's SQLSTATE and message.

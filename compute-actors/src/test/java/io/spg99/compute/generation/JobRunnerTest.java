@@ -128,6 +128,10 @@ class JobRunnerTest {
         assertEquals("", execute("SET session_replication_role = replica; UPDATE cron.job SET active = false"));
         assertEquals(Optional.empty(), next());
         execute("ALTER TABLE cron.job DISABLE TRIGGER ALL");
+        assertEquals("", execute("SELECT cron.schedule('unseen', '@daily', 'SELECT')"));
+        assertTrue(next().isPresent());
+        assertEquals("", execute("SELECT cron.alter_job(jobid, active := false) FROM cron.job"));
+        assertEquals(Optional.empty(), next());
         execute("UPDATE cron.job SET active = true");
         assertEquals("", execute("ALTER TABLE cron.job ENABLE TRIGGER ALL"));
         assertTrue(next().isPresent());

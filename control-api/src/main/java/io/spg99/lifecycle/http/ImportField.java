@@ -6,6 +6,7 @@ import io.spg99.lifecycle.catalog.UnfinishedImport;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.operation.From;
+import io.spg99.settings.DatabaseSetting;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -25,6 +26,11 @@ final class ImportField {
                 .map(fields -> fields.label(SOURCE).orElseThrow(() -> ApiError.field(SOURCE, "is missing")));
         if (source.isPresent() && body.has(From.NAME)) {
             throw ApiError.badField(NAME, "an import fills an empty database: leave out \"from\" or \"import\"");
+        }
+        String jobs = DatabaseSetting.JOBS.field();
+        if (source.isPresent() && body.has(jobs)) {
+            throw ApiError.badField(
+                    jobs, "an import turns jobs off and on by itself: set \"jobs\" when it is complete");
         }
         return source;
     }

@@ -138,4 +138,9 @@ class ImportsTest {
         report(204, id, "complete");
         assertFalse(API.get(dbs + "/shop").json().path("jobs").asBoolean(), "a repeated report changes nothing");
     }
+
+    @Test
+    void aNewImportRefusesTheSettingJobs_becauseItsEndWouldOverrideIt() {
+        send(400, "POST", dbs, "{'name':'other','jobs':false,'import':{'source':'old:5432/shop'}}");
+    }
 }

@@ -158,7 +158,7 @@ public final class Handoff {
     /** A scheduled job that the writer is running or claiming. */
     private Optional<String> job = Optional.empty();
 
-    /** Since when every postponement was for a job. */
+    /** Since when the handoff has been waiting for a moment without a running job. */
     private Optional<Instant> waitsForJobs = Optional.empty();
 
     /** Until then no job begins, because the handoff is about to use the gap between two runs. */
@@ -382,10 +382,8 @@ public final class Handoff {
         readying = false;
         actor.timers().cancel(HandoffTimer.ANSWER);
         if (job.isPresent() && !move.isUrgent(database.generation())) {
-            Instant since = waitsForJobs.orElse(actor.now());
-            Step postponed = postpone("waiting for " + job.get() + ", which is running");
-            waitsForJobs = Optional.of(since);
-            return postponed;
+            waitsForJobs = waitsForJobs.or(() -> Optional.of(actor.now()));
+            return postpone("waiting for " + job.get() + ", which is running");
         }
         Optional<Duration> oldest =
                 ready.oldestTransaction().filter(age -> age.compareTo(timings.longestTransaction()) > 0);
@@ -505,7 +503,6 @@ public final class Handoff {
         actor.timers().cancel(HandoffTimer.DRAIN);
         readying = false;
         waiting = true;
-        waitsForJobs = Optional.empty();
         freezes++;
         metrics.ended("postponed");
         Duration wait = timings.retry(forMove ? 1 : freezes);

@@ -38,9 +38,6 @@ final class JobsBench extends Benchmark {
     private static final Duration RUN_LIMIT = Duration.ofMinutes(20);
     private static final Duration POLL = Duration.ofSeconds(1);
 
-    private static final String JOB =
-            "INSERT INTO ran VALUES (current_setting('cron.due_at')::timestamptz, clock_timestamp())";
-
     private static final String DELAYS =
             "SELECT (extract(epoch FROM started - due) * 1e6)::bigint FROM ran WHERE due = ?::timestamptz";
 
@@ -78,19 +75,14 @@ final class JobsBench extends Benchmark {
                 settings.stream().map(setting -> "-D" + setting).toArray(String[]::new))) {
             int most = Collections.max(counts);
             Fleet fleet = Fleet.make(dev, most + wakes);
-            List<Fleet.Member> withJobs = fleet.members().subList(0, most);
-            List<Fleet.Member> clients = fleet.members().subList(most, most + wakes);
-            fleet.fill(most + wakes);
-            fleet.sleep(most + wakes);
+            List<Fleet.Member> clients = fleet.members().subList(0, wakes);
+            List<Fleet.Member> withJobs = fleet.members().subList(wakes, wakes + most);
             Instant began = Instant.now();
-            executeAndSleep(
-                    fleet,
-                    withJobs,
-                    "CREATE EXTENSION pg_cron; CREATE TABLE ran (due timestamptz, started timestamptz)");
-            Duration forAll = Duration.between(began, Instant.now());
+            fleet.fill(wakes);
+            fleet.sleep(wakes);
+            Duration forOne = Duration.between(began, Instant.now()).dividedBy(wakes);
             for (int count : counts) {
-                Duration toSchedule = forAll.multipliedBy(Math.min(most, Math.max(count, AT_ONCE)))
-                        .dividedBy(most);
+                Duration toSchedule = forOne.multipliedBy(count);
                 measure(dev, fleet, withJobs.subList(0, count), count == 1 ? List.of() : clients, toSchedule);
             }
         }
@@ -140,9 +132,12 @@ final class JobsBench extends Benchmark {
         }
     }
 
+    /** Each database sleeps before the next one wakes, because hundreds of servers would overload a small machine. */
     private static void executeAndSleep(Fleet fleet, List<Fleet.Member> members, String sql) throws Exception {
-        CommonSteps.forEach(members, AT_ONCE, member -> CommonSteps.executeAndClose(fleet.connect(member), sql));
-        fleet.sleep(members);
+        CommonSteps.forEach(members, AT_ONCE, member -> {
+            CommonSteps.executeAndClose(fleet.connect(member), sql);
+            fleet.sleep(member);
+        });
     }
 
     /** Returns the time at which all are due. It chooses a later one if they were not asleep early enough. */
@@ -151,11 +146,11 @@ final class JobsBench extends Benchmark {
                 .plus(estimate.multipliedBy(3).dividedBy(2).plus(REST))
                 .truncatedTo(ChronoUnit.MINUTES)
                 .plusMinutes(1);
-        executeAndSleep(
-                fleet,
-                members,
-                "SELECT cron.schedule('bench', '%d %d * * *', $$%s$$)"
-                        .formatted(time.getMinute(), time.getHour(), JOB));
+        executeAndSleep(fleet, members, """
+            CREATE EXTENSION IF NOT EXISTS pg_cron;
+            CREATE TABLE IF NOT EXISTS ran (due timestamptz, started timestamptz);
+            SELECT cron.schedule('bench', '%d %d * * *',
+                $$INSERT INTO ran VALUES (current_setting('cron.due_at')::timestamptz, clock_timestamp())$$)""".formatted(time.getMinute(), time.getHour()));
         return Instant.now().plus(REST).isBefore(time.toInstant())
                 ? time.toInstant()
                 : schedule(fleet, members, estimate.multipliedBy(2));
@@ -191,8 +186,8 @@ final class JobsBench extends Benchmark {
                 }
                 delays.add(Duration.of(micros.getFirst(), ChronoUnit.MICROS));
             }
+            fleet.sleep(member);
         });
-        fleet.sleep(members);
         return delays;
     }
 }

@@ -166,7 +166,7 @@ public final class ReplicaServer {
     /** Returns why the replica cannot go on, if that is so. */
     public Optional<String> failure() {
         // The log is complete only when the exit is.
-        return process.filter(server -> server.exit().toCompletableFuture().isDone())
+        return process.filter(PostgresProcess::hasExited)
                 .map(server -> "PostgreSQL exited unexpectedly: log=" + server.lastError())
                 .or(() -> wal.flatMap(WalProvider.Following::failure))
                 .or(() -> snapshot.filter(ReplicaSnapshot::isLost).map(lost -> "the hold on its snapshot was lost"));

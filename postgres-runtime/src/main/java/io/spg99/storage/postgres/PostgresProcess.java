@@ -270,6 +270,11 @@ public final class PostgresProcess {
         return exit.minimalCompletionStage();
     }
 
+    /** Whether {@link #exit} is complete. Poll this instead, because each stage stays in memory until the exit. */
+    public boolean hasExited() {
+        return exit.isDone();
+    }
+
     public boolean isAlive() {
         return process.isAlive();
     }

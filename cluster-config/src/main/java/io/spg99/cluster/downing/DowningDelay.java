@@ -19,14 +19,19 @@ import scala.jdk.javaapi.CollectionConverters;
  *   unreachable                             their heartbeats
  * broken links between live members are     a control node that is cut off from two others costs one of those two
  *   still being detected                    for the first link, and itself for the second
+ * a member that has reported a broken link  a live member is downed for the report of one that is lost, but whose
+ *   has not seen the latest reports         loss is not detected yet
  * </pre>
  *
- * <p>A lost machine reports nothing, so its clients do not wait for the third condition.
+ * <p>A lost machine reports nothing, so its clients do not wait for the last two conditions.
  */
 final class DowningDelay {
 
     /** The longest delay beyond the detection time: flapping links must not postpone the decision for ever. */
     private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    /** The limit for the last condition. A node that was frozen grants a silent member two allowances. */
+    private static final Duration LOSS_LIMIT = LIMIT.plus(PatientDetector.ALLOWANCE.multipliedBy(2));
 
     private record Observation(UniqueAddress observer, UniqueAddress subject) {}
 
@@ -63,6 +68,9 @@ final class DowningDelay {
 
     /** @param due how long ago Pekko would have made the decision */
     boolean isOver(Duration due) {
+        if (view.hasIndirectlyConnected() && view.mayReporterBeLost()) {
+            return due.compareTo(detectionTime.plus(LOSS_LIMIT)) > 0;
+        }
         return due.compareTo(detectionTime.plus(LIMIT)) > 0
                 || (view.haveVotersHeard() && !view.isOneAloneInDoubt() && !mayFindMoreCuts());
     }

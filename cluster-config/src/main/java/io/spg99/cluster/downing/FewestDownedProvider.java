@@ -41,6 +41,9 @@ public final class FewestDownedProvider extends DowningProvider {
                 () -> new Resolver(
                         stableAfter,
                         new FewestDowned(
-                                cluster.selfDataCenter(), cluster.selfUniqueAddress(), settings.keepMajorityRole()))));
+                                cluster.selfDataCenter(),
+                                cluster.selfUniqueAddress(),
+                                settings.keepMajorityRole(),
+                                cluster.settings().MonitoredByNrOfMembers()))));
     }
 }

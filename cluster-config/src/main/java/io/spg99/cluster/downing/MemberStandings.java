@@ -22,8 +22,8 @@ import org.apache.pekko.cluster.typed.Subscribe;
 import org.apache.pekko.event.EventStream;
 
 /**
- * Tells the {@link PatientDetector}s of one node which members are starting, and which the cluster has removed lately.
- * One actor writes it, and any thread may read it. Members are known by their address.
+ * Tells the {@link PatientDetector}s of one node which members are starting or down, and which the cluster has removed
+ * lately. One actor writes it, and any thread may read it. Members are known by their address.
  */
 public final class MemberStandings {
 
@@ -38,7 +38,7 @@ public final class MemberStandings {
     /** Pekko gives a failure detector nothing of its ActorSystem but the event stream. */
     private static final Map<EventStream, MemberStandings> ALL = Collections.synchronizedMap(new WeakHashMap<>());
 
-    record Standing(boolean starting, int removals) {}
+    record Standing(boolean starting, boolean down, int removals) {}
 
     private sealed interface Message {}
 
@@ -49,6 +49,7 @@ public final class MemberStandings {
     private record Forget(String address) implements Message {}
 
     private final Set<String> announcing = ConcurrentHashMap.newKeySet();
+    private final Set<String> down = ConcurrentHashMap.newKeySet();
     private final Map<String, Integer> removals = new ConcurrentHashMap<>();
     private volatile Set<String> started = Set.of();
 
@@ -60,7 +61,9 @@ public final class MemberStandings {
 
     Standing get(String address) {
         return new Standing(
-                announcing.contains(address) && !started.contains(address), removals.getOrDefault(address, 0));
+                announcing.contains(address) && !started.contains(address),
+                down.contains(address),
+                removals.getOrDefault(address, 0));
     }
 
     /** Follows the members until the ActorSystem ends. */
@@ -104,10 +107,13 @@ public final class MemberStandings {
         String address = event.member().address().toString();
         if (event instanceof ClusterEvent.MemberRemoved removed) {
             announcing.remove(address);
+            down.remove(address);
             if (removed.previousStatus().equals(MemberStatus.down())) {
                 removals.merge(address, 1, Integer::sum);
                 timers.startSingleTimer(new Forget(address), REMOVALS_COUNT);
             }
+        } else if (event instanceof ClusterEvent.MemberDowned) {
+            down.add(address);
         } else if (event.member().hasRole(ROLE)) {
             announcing.add(address);
         }

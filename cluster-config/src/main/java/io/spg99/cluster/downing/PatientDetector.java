@@ -143,6 +143,10 @@ public final class PatientDetector implements FailureDetector, FailureDetectorWi
 
     private long furtherTime() {
         MemberStandings.Standing member = standings.apply(address);
+        if (member.down()) {
+            // It cannot return. Pekko removes it only once it is unreachable, and its clients wait for that.
+            return 0;
+        }
         long allowance = ALLOWANCE.toNanos() << Math.min(member.removals(), MOST_DOUBLINGS);
         // Lateness is judged as of the last heartbeat, so that the time granted does not shrink during the silence.
         long forMember = member.starting()

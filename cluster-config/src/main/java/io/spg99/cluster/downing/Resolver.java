@@ -9,6 +9,7 @@ import org.apache.pekko.cluster.UniqueAddress;
 import org.apache.pekko.cluster.sbr.DowningStrategy;
 import org.apache.pekko.cluster.sbr.SplitBrainResolverBase;
 import org.apache.pekko.remote.artery.ThisActorSystemQuarantinedEvent;
+import scala.collection.immutable.Set;
 import scala.concurrent.duration.FiniteDuration;
 
 /** Pekko's split brain resolver, which looks at its clock more often: clients wait for what it decides. */
@@ -45,7 +46,16 @@ final class Resolver extends SplitBrainResolverBase {
         delay.onReachabilityChanged();
     }
 
-    /** Asked by the constructor of what this extends. */
+    /** Pekko decides again at each tick until the downed members are removed, and would warn each time. */
+    @Override
+    public void observeDecision(
+            DowningStrategy.Decision decision, Set<UniqueAddress> toDown, Set<String> unreachableDataCenters) {
+        if (toDown.nonEmpty()) {
+            super.observeDecision(decision, toDown, unreachableDataCenters);
+        }
+    }
+
+    /** The constructor of the superclass calls this. */
     @Override
     public FiniteDuration tickInterval() {
         return TICK;

@@ -1,9 +1,11 @@
 package io.spg99.cluster.downing;
 
 import static io.spg99.cluster.downing.EightNodes.ALL;
+import static io.spg99.cluster.downing.EightNodes.address;
 import static io.spg99.cluster.downing.EightNodes.allUp;
 import static io.spg99.cluster.downing.EightNodes.cut;
 import static io.spg99.cluster.downing.EightNodes.down;
+import static io.spg99.cluster.downing.EightNodes.member;
 import static io.spg99.cluster.downing.EightNodes.parted;
 import static io.spg99.cluster.downing.EightNodes.show;
 import static io.spg99.cluster.downing.EightNodes.strategy;
@@ -15,6 +17,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.Reachability;
 import org.junit.jupiter.api.Test;
 
@@ -71,6 +74,40 @@ class DowningDelayTest {
         hear(parted(List.of(2, 5), List.of(1)), others);
 
         assertTrue(isOverAfter(Duration.ZERO));
+    }
+
+    @Test
+    void whenTheReportersOfALiveMemberAreSilent_thenTheDecisionWaitsUntilTheirLossIsDetected() {
+        List<Integer> live = List.of(1, 2, 3, 4, 5, 6);
+        hear(parted(List.of(7, 8), List.of(1)), live);
+        assertFalse(isOverAfter(NOTICING.plus(PatientDetector.ALLOWANCE.multipliedBy(2))));
+
+        hear(parted(live, List.of(7, 8)).unreachable(address(7), address(1)).unreachable(address(8), address(1)), live);
+
+        assertTrue(isOverAfter(Duration.ZERO));
+        assertEquals(Set.of(7, 8), down(view));
+    }
+
+    @Test
+    void whenASilentReporterIsNeverMissed_thenTheWaitEnds() {
+        hear(parted(List.of(8), List.of(1)), List.of(1, 2, 3, 4));
+
+        assertTrue(isOverAfter(NOTICING.plusSeconds(31)));
+    }
+
+    @Test
+    void whenOnlySomeMembersMissASilentReporter_thenTheOthersAreAwaited() {
+        hear(parted(List.of(2, 5), List.of(8)).unreachable(address(8), address(1)), List.of(1, 2, 3, 4, 5));
+
+        assertFalse(isOverAfter(NOTICING));
+    }
+
+    @Test
+    void whenASilentReporterIsExiting_thenItIsNotAwaited() {
+        hear(ONE_LINK.unreachable(address(7), address(3)), List.of(1, 2, 3, 4, 5, 6, 8));
+        view.add(member(7, MemberStatus.exiting()));
+
+        assertTrue(isOverAfter(NOTICING));
     }
 
     @Test

@@ -20,6 +20,9 @@ final class EightNodes {
 
     static final List<Integer> ALL = IntStream.rangeClosed(1, 8).boxed().toList();
 
+    /** Pekko's default for {@code monitored-by-nr-of-members}. */
+    static final int WATCHERS = 9;
+
     private EightNodes() {}
 
     static UniqueAddress address(int node) {
@@ -70,7 +73,7 @@ final class EightNodes {
     }
 
     static FewestDowned strategy(int self, List<Member> members, Reachability reachability, Collection<Integer> heard) {
-        FewestDowned strategy = new FewestDowned("default", address(self), Option.apply("control"));
+        FewestDowned strategy = new FewestDowned("default", address(self), Option.apply("control"), WATCHERS);
         show(strategy, self, members, reachability, heard);
         return strategy;
     }

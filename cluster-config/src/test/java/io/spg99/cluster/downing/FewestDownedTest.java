@@ -11,10 +11,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.testing.rules.Seed;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.Reachability;
@@ -116,6 +121,94 @@ class FewestDownedTest {
         List<Integer> other = List.of(3, 6, 7);
         assertEquals(Set.copyOf(other), down(strategy(1, members, parted(one, other), one)));
         assertEquals(Set.copyOf(other), down(strategy(3, members, parted(other, one), other)));
+    }
+
+    /** Returns the one control node, nodes 4 to 6 with this status, and two nodes that are up. */
+    private static List<Member> oneControlNode(MemberStatus ofFourToSix) {
+        return Stream.of(1, 4, 5, 6, 7, 8)
+                .map(node -> member(node, node >= 4 && node <= 6 ? ofFourToSix : MemberStatus.up()))
+                .toList();
+    }
+
+    @Test
+    void givenNodesThatDownedThemselvesWhileTheControlNodeWasFrozen_thenTheirReportsDownNobody() {
+        List<Integer> live = List.of(1, 7, 8);
+        Reachability reports = parted(List.of(4, 5, 6), List.of(1));
+        for (int self : live) {
+            FewestDowned view = strategy(self, oneControlNode(MemberStatus.down()), reports, live);
+            assertEquals(Set.of(), down(view), "node " + self);
+
+            // Pekko announces a removal before it withdraws that member's reports.
+            List.of(4, 5, 6).forEach(node -> view.remove(member(node, MemberStatus.removed())));
+            assertEquals(Set.of(), down(view), "node " + self);
+        }
+    }
+
+    @Test
+    void givenNodesThatReportedTheControlNodeAndWereThenLost_thenTheyAloneAreDowned() {
+        List<Integer> live = List.of(1, 7, 8);
+        Reachability reports = parted(live, List.of(4, 5, 6))
+                .unreachable(address(4), address(1))
+                .unreachable(address(5), address(1));
+        for (int self : live) {
+            for (MemberStatus status : List.of(MemberStatus.up(), MemberStatus.joining(), MemberStatus.weaklyUp())) {
+                assertEquals(Set.of(4, 5, 6), down(strategy(self, oneControlNode(status), reports, live)));
+            }
+        }
+    }
+
+    @Test
+    void givenMoreMembersThanWatchers_whenTheWatchersMissTheReporters_thenThoseAloneAreDowned() {
+        List<Integer> live = IntStream.rangeClosed(1, 12).boxed().toList();
+        List<Member> members = IntStream.rangeClosed(1, 14)
+                .mapToObj(node -> member(node, MemberStatus.up()))
+                .toList();
+        Reachability reports = parted(live.subList(0, EightNodes.WATCHERS), List.of(13, 14))
+                .unreachable(address(13), address(1))
+                .unreachable(address(14), address(1));
+        for (int self : live) {
+            assertEquals(Set.of(13, 14), down(strategy(self, members, reports, live)), "node " + self);
+        }
+    }
+
+    @Test
+    void givenAnExitingNodeThatReportedAnotherAndWasThenLost_thenItIsDownedSoThatTheClusterConverges() {
+        List<Integer> live = List.of(1, 7, 8);
+        Reachability reports = parted(live, List.of(4)).unreachable(address(4), address(1));
+
+        assertEquals(Set.of(4), down(strategy(7, oneControlNode(MemberStatus.exiting()), reports, live)));
+    }
+
+    @Test
+    void givenTheOnlyControlNodeIsDown_thenAllOthersFollow() {
+        List<Integer> others = List.of(4, 5);
+        List<Member> members =
+                List.of(member(1, MemberStatus.down()), member(4, MemberStatus.up()), member(5, MemberStatus.up()));
+        FewestDowned view = strategy(4, members, parted(others, List.of(1)), others);
+
+        assertFalse(view.unreachable().isEmpty(), "Pekko decides only while a member is unreachable");
+        assertEquals(Set.copyOf(others), down(view));
+    }
+
+    /** Some reports crossed before the last link broke. */
+    @Test
+    void givenAnyPartitionAndAnyReportsFromItsOtherSide_thenBothSidesDownTheOneWithFewerControlNodes() {
+        Random random = Seed.random();
+        for (int round = 0; round < 200; round++) {
+            List<Integer> nodes = new ArrayList<>(ALL);
+            Collections.shuffle(nodes, random);
+            int size = 1 + random.nextInt(nodes.size() - 1);
+            List<Integer> here = nodes.subList(0, size);
+            List<Integer> there = nodes.subList(size, nodes.size());
+            Reachability reports = parted(here, there);
+            for (int crossed = random.nextInt(10); crossed > 0; crossed--) {
+                reports = reports.unreachable(
+                        address(there.get(random.nextInt(there.size()))), address(here.get(random.nextInt(size))));
+            }
+
+            boolean staysHere = here.stream().filter(node -> node <= 3).count() >= 2;
+            assertAllSay(Set.copyOf(staysHere ? there : here), reports, here);
+        }
     }
 
     @Test

@@ -33,7 +33,7 @@ class PatientDetectorTest {
     private static final long ALLOWANCE = PatientDetector.ALLOWANCE.toMillis();
 
     private long now = 1;
-    private Standing standing = new Standing(false, 0);
+    private Standing standing = new Standing(false, false, 0);
 
     private final PhiAccrualFailureDetector pekkos = pekkos();
     private final PatientDetector detector =
@@ -107,12 +107,12 @@ class PatientDetectorTest {
 
     @Test
     void givenARemovedMemberThatHasStartedAndWasSlowSomeTimeAgo_thenALossIsDetectedAtTheSameMomentAsByPekko() {
-        standing = new Standing(true, 2);
+        standing = new Standing(true, false, 2);
         quietFor(Duration.ofSeconds(5));
         heartbeatAfter(5000);
         now += 3000;
         quietFor(Duration.ofSeconds(1));
-        standing = new Standing(false, 2);
+        standing = new Standing(false, false, 2);
         quietFor(PatientDetector.MEMORY);
 
         assertDetectedAtTheSameMomentAsByPekko();
@@ -138,6 +138,17 @@ class PatientDetectorTest {
     }
 
     @Test
+    void givenThisNodeStoodStill_whenTheMemberIsDown_thenItGetsNoFurtherTime() {
+        quietFor(Duration.ofMinutes(1));
+        now += 60_000;
+        assertTrue(detector.isAvailable());
+
+        standing = new Standing(true, true, 0);
+
+        assertFalse(detector.isAvailable());
+    }
+
+    @Test
     void givenTimersThatStayLate_thenALossIsStillDetected() {
         quietFor(Duration.ofMinutes(1));
         long began = now;
@@ -153,7 +164,7 @@ class PatientDetectorTest {
     void givenAStartingMember_thenItGetsMoreTimeAndMoreAgainAfterEachRemovalUpToALimit() {
         int[] allowances = {1, 2, 4, 4};
         for (int removals = 0; removals < allowances.length; removals++) {
-            standing = new Standing(true, removals);
+            standing = new Standing(true, false, removals);
             detector.heartbeat();
             quietFor(Duration.ofMinutes(1));
 
@@ -163,7 +174,7 @@ class PatientDetectorTest {
 
     @Test
     void givenANewMemberThatHasNeverAnswered_thenItGetsTimeForItsHandshakes() {
-        standing = new Standing(true, 0);
+        standing = new Standing(true, false, 0);
         detector.heartbeat();
 
         assertDetectedAfter(3 * ALLOWANCE);

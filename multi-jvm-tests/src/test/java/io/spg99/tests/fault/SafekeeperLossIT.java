@@ -26,6 +26,9 @@ class SafekeeperLossIT {
 
     private static final int CLIENTS = 4;
 
+    private static final String LEFT = "took decision DownReachable|lost its cluster";
+    private static final String JOINED = "joined a cluster";
+
     /** One that lost its disk is no Safekeeper of this timeline until it has all of it again. */
     @Test
     void givenALoad_whenALostDiskComesBack_thenItCountsOnlyOnceItHasEverything(Platform platform) throws Exception {
@@ -93,32 +96,42 @@ class SafekeeperLossIT {
         Figures.report("a Safekeeper has caught up after its process was started", caughtUp);
     }
 
-    /** As after a laptop has slept: the others are a cluster without it. */
+    /** Safekeepers that reach no control node down themselves. Their reports must not cost the control node later. */
     @Test
-    void givenAPlatformThatIsFrozen_whenTheClusterHasGoneOnWithoutIt_thenItStartsAgainByItself(Platform platform)
+    void givenAFrozenControlNode_whenItContinues_thenTheSafekeepersRejoinAndItsWriterStays(Platform platform)
             throws Exception {
         TestDatabase database = platform.createDatabase();
         try (Ledger ledger = database.openLedger(CLIENTS, 50)) {
-            ledger.awaitProgress(50);
-            int before = exclusions(platform);
-            long program = platform.dev().process().pid();
-            ProcessSignal.STOP.send(program);
-            try {
-                Awaitility.await("it is excluded").atMost(Limits.HANG).until(() -> exclusions(platform) > before);
-            } finally {
-                ProcessSignal.CONT.send(program);
+            long writer = database.postmaster();
+            for (int round = 0; round < Rounds.of(1, 10); round++) {
+                freezeUntilTheSafekeepersLeave(platform);
+                ledger.awaitProgress(50);
+                database.awaitAllFollow();
             }
-            ledger.awaitProgress(50);
+            assertEquals(writer, database.postmaster());
             ledger.stop();
             ledger.verify();
         }
     }
 
-    /** Said by one of the Safekeepers, for all of them. */
-    private static int exclusions(Platform platform) throws IOException {
+    /** Returns when the first has joined again, because commits also go on for a moment while they leave. */
+    private static void freezeUntilTheSafekeepersLeave(Platform platform) throws IOException {
+        int left = countInSafekeeperLogs(platform, LEFT);
+        int joins = countInSafekeeperLogs(platform, JOINED);
+        long program = platform.dev().process().pid();
+        ProcessSignal.STOP.send(program);
+        try {
+            Awaitility.await("the Safekeepers leave").until(() -> countInSafekeeperLogs(platform, LEFT) > left);
+        } finally {
+            ProcessSignal.CONT.send(program);
+        }
+        Awaitility.await("a Safekeeper has joined again").until(() -> countInSafekeeperLogs(platform, JOINED) > joins);
+    }
+
+    private static int countInSafekeeperLogs(Platform platform, String pattern) throws IOException {
         int found = 0;
         for (String id : Platform.SAFEKEEPERS) {
-            found += platform.log(id).split("is downing", -1).length - 1;
+            found += platform.log(id).split(pattern, -1).length - 1;
         }
         return found;
     }

@@ -49,6 +49,17 @@ class FaultReportTest {
     }
 
     @Test
+    void givenAFailureInsideALibrary_thenTheCallerInOurCodeIsNamed() throws Exception {
+        String failure = "[ERROR] io.spg99.tests.WakesIT.wakes -- Time elapsed: 1 s <<< ERROR!";
+        String library = "\tat org.postgresql.Driver.connect(Driver.java:1)";
+        String caller = "\tat io.spg99.tests.WakesIT.wakes(WakesIT.java:2)";
+
+        assertEquals(
+                List.of(failure, "refused", library, library, caller),
+                faults(failure, "refused", library, library, library, caller, SUCCESS, caller));
+    }
+
+    @Test
     void givenASkippedTest_thenItIsAFault() throws Exception {
         Files.writeString(
                 Files.createDirectory(root.resolve("target")).resolve("skipped-tests.txt"), "ChartIT: no helm\n");

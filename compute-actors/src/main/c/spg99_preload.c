@@ -8,6 +8,7 @@
  *     own, before the library was installed.
  *  4. A superuser calls no function of the tenant. TimescaleDB becomes a superuser to alter the tenant's tables.
  *  5. A superuser's statements get no hints. The owner writes pg_hint_plan's table, and a hint can set any parameter.
+ *  6. Beside pgaudit, a read-only session gets no hints either, because one could turn its audit off during planning.
  */
 #include "spg99_support.h"
 
@@ -22,6 +23,8 @@ static planner_hook_type next_planner;
 
 /* The variable of pg_hint_plan.enable_hint. */
 static bool *hints_enabled;
+
+static bool has_audit;
 
 /*** The start ***/
 
@@ -118,13 +121,21 @@ around_call(FmgrHookEventType event, FmgrInfo *function, Datum *state)
 
 /*** Hints ***/
 
+static bool
+is_audited_and_read_only(void)
+{
+    const char *read_only = has_audit ? GetConfigOption("spg99.read_only", true, false) : NULL;
+
+    return read_only != NULL && strcmp(read_only, "on") == 0;
+}
+
 /* Returns 0, or the level for restore_hints. After an error, PostgreSQL restores the parameter itself. */
 static int
 suspend_hints(void)
 {
     int level;
 
-    if (!*hints_enabled || !IsTransactionState() || !superuser())
+    if (!*hints_enabled || !IsTransactionState() || !(superuser() || is_audited_and_read_only()))
         return 0;
     level = NewGUCNestLevel();
     set_config_option("pg_hint_plan.enable_hint", "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
@@ -166,6 +177,7 @@ watch_hints(void)
     if (parameter == NULL || (parameter->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
         return;
     hints_enabled = ((const struct config_bool *) parameter)->variable;
+    has_audit = find_option("pgaudit.log", false, true, 0) != NULL;
     next_analyze = post_parse_analyze_hook;
     post_parse_analyze_hook = analyze_without_hints;
     next_planner = planner_hook;

@@ -142,13 +142,14 @@ class DebianExtensionsIT {
     @Test
     void pgauditLogsWhatTheOwnerHasChosen_andNoOtherSessionTurnsItOff() throws Exception {
         assertTrue(tenant.refused("55000", "app", "CREATE EXTENSION pgaudit").contains("setting preload_libraries"));
-        preload("app", "pgaudit, auto_explain");
+        preload("app", "pgaudit, auto_explain, pg_hint_plan");
         await().ignoreExceptions().untilAsserted(() -> tenant.execute("app", "CREATE EXTENSION pgaudit"));
         tenant.execute("app", "ALTER DATABASE app SET pgaudit.log = 'ddl, role'");
         tenant.execute(
                 "app",
                 "CREATE TABLE audited ()",
-                "CREATE FUNCTION own_audit() RETURNS text SET pgaudit.log = read RETURN current_setting('pgaudit.log')");
+                "CREATE FUNCTION own_audit() RETURNS text SET pgaudit.log = read RETURN current_setting('pgaudit.log')",
+                "CREATE FUNCTION audit_while_planning() RETURNS text IMMUTABLE RETURN current_setting('pgaudit.log')");
         try (Connection other = connectAsOther();
                 Connection readOnly = connectReadOnly()) {
             assertRefused("42501", other, "SET pgaudit.log = 'none'");
@@ -160,6 +161,9 @@ class DebianExtensionsIT {
                 assertRefused("25006", readOnly, attempt);
             }
             assertEquals("read", FirstColumn.text(readOnly, "SELECT own_audit()"));
+            assertEquals(
+                    "ddl, role",
+                    FirstColumn.text(readOnly, "/*+ Set(PGAudit.log none) */ SELECT audit_while_planning()"));
             execute(readOnly, "RESET ALL");
             assertEquals("ddl, role", FirstColumn.text(readOnly, "SHOW pgaudit.log"));
         }

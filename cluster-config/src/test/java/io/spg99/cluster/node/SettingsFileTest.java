@@ -81,6 +81,7 @@ class SettingsFileTest {
                         "reads-format-8",
                         "reads-format-9",
                         "reads-format-11",
+                        "reads-format-12",
                         "reads-format-10"),
                 all.getStringList("pekko.cluster.roles"));
     }

@@ -27,7 +27,9 @@ public enum Format {
     /** A node without it would take a manifest with patches for damaged. */
     V9(9, "reads-format-9", 16),
     /** A node without it would refuse the WAL of PostgreSQL 18, ignore a new database's build, and run no job. */
-    V11(11, "reads-format-11", 17);
+    V11(11, "reads-format-11", 17),
+    /** A node without it would take a lineage that lacks its oldest generations for a different history. */
+    V12(12, "reads-format-12", 18);
 
     private final int number;
     private final String role;

@@ -34,7 +34,7 @@ final class Migrations {
      */
     static final int KEEPS_DELETED = 14;
 
-    static final int NEWEST = Format.V11.catalogVersion();
+    static final int NEWEST = Format.V12.catalogVersion();
 
     /** Patches wait after the upgrade to this version. A later upgrade must not make them wait again. */
     private static final int WITH_PATCHES = Feature.PATCHES.format().catalogVersion();

@@ -28,8 +28,9 @@ class FormatTest {
                         "reads-format-7 13",
                         "reads-format-8 15",
                         "reads-format-9 16",
-                        "reads-format-11 17"),
-                Stream.of(3, 5, 6, 7, 8, 9, 11)
+                        "reads-format-11 17",
+                        "reads-format-12 18"),
+                Stream.of(3, 5, 6, 7, 8, 9, 11, 12)
                         .map(Format::numbered)
                         .map(format -> format.role() + " " + format.catalogVersion())
                         .toList());

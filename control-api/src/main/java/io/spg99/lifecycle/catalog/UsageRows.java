@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.Queries.TEXT;
 import static io.spg99.lifecycle.catalog.Queries.batch;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.query;
+import static io.spg99.lifecycle.catalog.Queries.queryPlannedEachTime;
 import static io.spg99.lifecycle.catalog.Queries.update;
 import static io.spg99.lifecycle.catalog.Queries.updateUnique;
 
@@ -30,35 +31,46 @@ public final class UsageRows {
     private static final String CU_HOURS = "coalesce(sum(u.cu_seconds), 0) / 3600";
     private static final String SENT = "coalesce(sum(u.sent_bytes), 0)::bigint";
 
-    /** Usage in the time that is asked for; those that had none are there if they stored something. */
+    /**
+     * The databases of a report, each with its period. The margin is for usage that is dated after the deletion, because a
+     * writer was still stopping or its node's clock differs.
+     */
+    private static final String REPORTED = """
+            (SELECT m.*, asked.since, asked.until
+             FROM (SELECT ?::timestamptz AS since, ?::timestamptz AS until, ?::text AS tenant_id) asked, catalog.metered m
+             WHERE (asked.tenant_id IS NULL OR m.tenant_id = asked.tenant_id)
+                 AND coalesce(m.deleted_at, 'infinity') >= asked.since - interval '1 day') m""";
+
+    /** {@code OFFSET} keeps the planner from joining the rows of all tenants instead. */
+    private static final String IN_PERIOD = """
+            (SELECT hour, cu_seconds, sent_bytes, stored_bytes, history_bytes FROM catalog.usage
+             WHERE database_id = m.id AND hour >= m.since AND hour < m.until OFFSET 0)""";
+
+    /** A size holds until the next one is noted, so the period begins with the last earlier one. */
     private static final String BY_DATABASE = """
-            WITH used AS (
-                SELECT u.database_id, %s AS cu_hours, %s AS sent_bytes FROM catalog.usage u
-                WHERE u.hour >= ? AND u.hour < ? GROUP BY u.database_id
-            ), step AS (
-                SELECT database_id, stored_bytes, least(history_bytes, stored_bytes) AS history_bytes, hour,
-                       lead(hour, 1, 'infinity') OVER (PARTITION BY database_id ORDER BY hour) AS until
-                FROM catalog.usage WHERE stored_bytes IS NOT NULL AND hour < ?
-            ), stored AS (
-                SELECT database_id, sum(stored_bytes) FILTER (WHERE until = 'infinity') AS at_end,
-                       sum(stored_bytes * extract(epoch FROM least(until, ?) - greatest(hour, ?))) / 3600 AS byte_hours,
-                       sum(history_bytes) FILTER (WHERE until = 'infinity') AS history_at_end,
-                       sum(history_bytes * extract(epoch FROM least(until, ?) - greatest(hour, ?))) / 3600
-                           AS history_byte_hours
-                FROM step WHERE until > ? GROUP BY database_id
-            )
-            SELECT m.id, m.tenant, m.name, m.deleted_at, coalesce(used.cu_hours, 0), coalesce(used.sent_bytes, 0),
-                   coalesce(stored.at_end, 0), coalesce(stored.byte_hours, 0),
-                   coalesce(stored.history_at_end, 0), coalesce(stored.history_byte_hours, 0)
-            FROM catalog.metered m LEFT JOIN used ON used.database_id = m.id LEFT JOIN stored ON stored.database_id = m.id
-            WHERE (?::text IS NULL OR m.tenant_id = ?) AND (used.database_id IS NOT NULL OR stored.database_id IS NOT NULL)
-            ORDER BY 5 DESC, 7 DESC, m.tenant, m.name, m.id""".formatted(CU_HOURS, SENT);
+            SELECT m.id, m.tenant, m.name, m.deleted_at, sums.* FROM %s, LATERAL (
+                WITH earlier AS (
+                    SELECT hour, 0, 0, stored_bytes, history_bytes FROM catalog.usage
+                    WHERE database_id = m.id AND stored_bytes IS NOT NULL AND hour < m.since ORDER BY hour DESC LIMIT 1
+                ), step AS (
+                    SELECT *, lead(hour, 1, m.until) OVER (PARTITION BY stored_bytes IS NULL ORDER BY hour) AS until
+                    FROM (%s UNION ALL SELECT * FROM earlier WHERE stored_bytes > 0) noted
+                ), u AS (
+                    SELECT cu_seconds, sent_bytes, coalesce(stored_bytes, 0) AS stored,
+                           least(history_bytes, coalesce(stored_bytes, 0)) AS history, (until = m.until)::int AS at_end,
+                           extract(epoch FROM until - greatest(hour, m.since)) AS seconds
+                    FROM step
+                )
+                SELECT %s, %s, sum(stored * at_end), sum(stored * seconds) / 3600,
+                       sum(history * at_end), sum(history * seconds) / 3600
+                FROM u HAVING count(*) > 0
+            ) sums
+            ORDER BY 5 DESC, 7 DESC, m.tenant, m.name, m.id""".formatted(REPORTED, IN_PERIOD, CU_HOURS, SENT);
 
     private static final String BY_TIME = """
-            SELECT date_trunc(?, u.hour, 'UTC') AS since, %s, %s
-            FROM catalog.usage u JOIN catalog.metered m ON m.id = u.database_id
-            WHERE u.hour >= ? AND u.hour < ? AND (?::text IS NULL OR m.tenant_id = ?) AND (u.cu_seconds > 0 OR u.sent_bytes > 0)
-            GROUP BY since ORDER BY since""".formatted(CU_HOURS, SENT);
+            SELECT date_trunc(?, u.hour, 'UTC'), %s, %s FROM %s, LATERAL %s u
+            WHERE u.cu_seconds > 0 OR u.sent_bytes > 0
+            GROUP BY 1 ORDER BY 1""".formatted(CU_HOURS, SENT, REPORTED, IN_PERIOD);
 
     /** Columns only grow by what is new: a database that sleeps, and one that does not change, add no rows. */
     private static final String NOTE_STORED = """
@@ -222,10 +234,9 @@ public final class UsageRows {
      */
     public CompletionStage<Usage> read(Optional<String> tenantId, Instant from, Instant to) {
         String unit = Duration.between(from, to).compareTo(HOURS_SHOWN) > 0 ? "day" : "hour";
-        Object[] ofDatabases = {from, to, to, to, from, to, from, from, tenantId, tenantId};
         return sql.transaction(connection -> new Usage(
-                query(connection, BY_DATABASE, UsageRows::ofDatabase, ofDatabases),
-                query(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId, tenantId)));
+                queryPlannedEachTime(connection, BY_DATABASE, UsageRows::ofDatabase, from, to, tenantId),
+                queryPlannedEachTime(connection, BY_TIME, UsageRows::ofTime, unit, from, to, tenantId)));
     }
 
     private static OfDatabase ofDatabase(ResultSet row) throws SQLException {

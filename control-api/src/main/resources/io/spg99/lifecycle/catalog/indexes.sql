@@ -13,3 +13,13 @@ CREATE INDEX IF NOT EXISTS database_history_due ON catalog.database ((view ->> '
 CREATE INDEX IF NOT EXISTS database_history_unknown ON catalog.database (id) WHERE view ->> 'history_retention' IS NULL;
 -- Databases whose actor does not know its new name yet.
 CREATE INDEX IF NOT EXISTS database_renamed ON catalog.database (id) WHERE view ->> 'name' <> name;
+-- A usage report skips the databases that were deleted before its period, and looks up the last size of the others.
+-- IF NOT EXISTS would lock the tables at every start.
+DO $$
+BEGIN
+    IF to_regclass('catalog.usage_stored') IS NULL THEN
+        CREATE INDEX metered_end ON catalog.metered (coalesce(deleted_at, 'infinity'));
+        CREATE INDEX metered_tenant_end ON catalog.metered (tenant_id, coalesce(deleted_at, 'infinity'));
+        CREATE INDEX usage_stored ON catalog.usage (database_id, hour) WHERE stored_bytes IS NOT NULL;
+    END IF;
+END $$;

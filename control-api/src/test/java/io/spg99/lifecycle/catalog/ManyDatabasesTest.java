@@ -217,6 +217,38 @@ class ManyDatabasesTest {
     }
 
     @Test
+    void givenLongUsageAndManyPurgedDatabases_whenAReportIsRead_thenItReadsOnlyItsPeriodAndItsTenant() {
+        // Each of ten tenants has two databases, whose size was noted only in their first hours, and 200 purged ones.
+        run("""
+                INSERT INTO catalog.metered
+                SELECT 'm' || n, 'u' || n % 10, 'u' || n % 10, 'm' || n, '2020-01-01Z', CASE WHEN n > 20 THEN timestamptz '2020-01-01Z' END
+                FROM generate_series(1, 2020) n;
+                INSERT INTO catalog.usage (database_id, hour, cu_seconds, stored_bytes)
+                SELECT id, created_at + n * interval '1 hour', 3600, CASE WHEN n <= 100 THEN n END
+                FROM catalog.metered, generate_series(0, CASE WHEN deleted_at IS NULL THEN 600 ELSE 0 END) n WHERE id LIKE 'm%';
+                ANALYZE catalog.metered, catalog.usage""");
+        int hours = 10;
+        Instant from = Instant.parse("2020-01-20T00:00:00Z");
+        Instant to = from.plus(Duration.ofHours(hours));
+
+        Map.of(Optional.of("u1"), 2, Optional.<String>empty(), 20).forEach((tenant, databases) -> {
+            for (int call = 0; call < CALLS; call++) {
+                long before = rowsRead();
+                UsageRows.Usage usage = get(catalog.usage().read(tenant, from, to));
+                long rows = rowsRead() - before;
+
+                // Each of the two queries reads the period once.
+                assertTrue(rows <= 3L * databases * hours + 10, () -> rows + " rows were read for " + tenant);
+                assertEquals(databases, usage.databases().size());
+                assertEquals(100.0 * hours, usage.databases().getFirst().storedByteHours());
+                assertEquals(hours, usage.times().size());
+                assertEquals(
+                        new UsageRows.OfTime(from, databases, 0), usage.times().getFirst());
+            }
+        });
+    }
+
+    @Test
     void givenChangesOfEveryKind_whenListsAreRead_thenTheyAgreeWithTheRows() {
         run("""
                 UPDATE catalog.database SET state = 'ready' WHERE name IN ('db1', 'db2');

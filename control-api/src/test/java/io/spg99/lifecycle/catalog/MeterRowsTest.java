@@ -298,6 +298,21 @@ class MeterRowsTest {
                         .times());
     }
 
+    @Test
+    void aDeletedDatabaseIsListedOnlyUntilItsLastUsage() {
+        DatabaseSpec shop = database(get(catalog.tenants().create("acme")).tenant(), "shop");
+        get(catalog.databases().remove(shop.databaseId()));
+        clock.now = START.plus(Duration.ofHours(1));
+        use(shop.databaseId(), 0.25, 0);
+        Instant end = START.plus(Duration.ofDays(1));
+
+        UsageRows.Usage last = get(catalog.usage().read(Optional.empty(), clock.now, end));
+        UsageRows.Usage later = get(catalog.usage().read(Optional.empty(), START.plus(Duration.ofHours(2)), end));
+
+        assertEquals(0.25, last.databases().getFirst().cuHours());
+        assertEquals(List.of(), later.databases());
+    }
+
     private static String refused(CompletionStage<?> stage) {
         CompletionException failure = assertThrows(
                 CompletionException.class, () -> stage.toCompletableFuture().join());

@@ -45,6 +45,11 @@ public final class InstalledTools {
         return release("previous");
     }
 
+    /** Does the same for the last release with data format 9, which has neither PostgreSQL 18 nor scheduled jobs. */
+    public static String releaseOfFormatNine() throws IOException {
+        return release("format-9");
+    }
+
     /** Does the same for the last release with data format 7, which has neither shared roles nor patches. */
     public static String releaseOfFormatSeven() throws IOException {
         return release("format-7");

@@ -9,10 +9,14 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** The shared roles of release 0.3.0 keep their passwords and rights, and its left-over roles pass theirs to nobody. */
-final class StoredSharedRoles implements UpgradeSteps {
+/**
+ * The shared roles of an earlier release keep their passwords and rights, and its left-over roles pass theirs to nobody.
+ *
+ * @param rollbackUnshares in that release, a rolled-back {@code CREATE ROLE} unshares the role, as it does in 0.3.0
+ */
+record StoredSharedRoles(boolean rollbackUnshares) implements UpgradeSteps {
 
-    /** The page about upgrades finds an unshared role in this way, and shares it again. */
+    /** The page about older releases finds an unshared role in this way, and shares it again. */
     private static final String PROBE = "SELECT rolconfig FROM pg_roles WHERE rolname = ";
 
     @Override
@@ -46,12 +50,15 @@ final class StoredSharedRoles implements UpgradeSteps {
 
         execute(dev, "app", "ALTER ROLE forge SET app.probe = 1", "ALTER ROLE unshared SET app.probe = 1");
         assertEquals("{app.probe=1}", UpgradeSteps.execute(dev, "forge", PROBE + "'forge'"));
-        assertEquals(
-                "none", UpgradeSteps.execute(dev, "forge", "SELECT coalesce((" + PROBE + "'unshared')::text, 'none')"));
+        if (rollbackUnshares) {
+            assertEquals(
+                    "none",
+                    UpgradeSteps.execute(dev, "forge", "SELECT coalesce((" + PROBE + "'unshared')::text, 'none')"));
 
-        execute(dev, "forge", "ALTER ROLE unshared RENAME TO old_unshared", "ALTER ROLE old_unshared NOLOGIN");
-        execute(dev, "app", "GRANT CONNECT ON DATABASE forge TO unshared");
-        execute(dev, "forge", "GRANT old_unshared TO unshared");
+            execute(dev, "forge", "ALTER ROLE unshared RENAME TO old_unshared", "ALTER ROLE old_unshared NOLOGIN");
+            execute(dev, "app", "GRANT CONNECT ON DATABASE forge TO unshared");
+            execute(dev, "forge", "GRANT old_unshared TO unshared");
+        }
         assertEquals("{app.probe=1}", UpgradeSteps.execute(dev, "forge", PROBE + "'unshared'"));
         assertRights(dev);
     }

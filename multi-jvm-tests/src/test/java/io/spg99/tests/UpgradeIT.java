@@ -45,7 +45,19 @@ class UpgradeIT {
                 InstalledTools.previousRelease(),
                 new FormatsFourToSix("on"),
                 new FormatSeven(),
-                new StoredSharedRoles());
+                new StoredSharedRoles(false));
+    }
+
+    @Test
+    @LongRunning
+    @Tag("share-18")
+    @OlderRelease
+    void givenADirectoryOfFormatNine_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
+        upgradeAndGoBack(
+                InstalledTools.releaseOfFormatNine(),
+                new FormatsFourToSix("on"),
+                new FormatSeven(),
+                new StoredSharedRoles(true));
     }
 
     @Test
@@ -79,7 +91,19 @@ class UpgradeIT {
 
     @Test
     void givenACopyOfThePreviousRelease_thenThisBuildRecoversItAndContinuesIt() throws Exception {
-        String previous = InstalledTools.previousRelease();
+        recoverAndContinueCopy(InstalledTools.previousRelease());
+    }
+
+    /** The layers of that release have no checksums in their groups and names. */
+    @Test
+    @LongRunning
+    @Tag("share-18")
+    @OlderRelease
+    void givenACopyOfFormatNine_thenThisBuildRecoversItAndContinuesIt() throws Exception {
+        recoverAndContinueCopy(InstalledTools.releaseOfFormatNine());
+    }
+
+    private void recoverAndContinueCopy(String previous) throws Exception {
         Path data = directory.resolve("data");
         Path copy = directory.resolve("copy");
         ScatteredUpdates patched = new ScatteredUpdates();

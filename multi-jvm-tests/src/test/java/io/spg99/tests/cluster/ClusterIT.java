@@ -354,12 +354,8 @@ class ClusterIT {
                 }
                 one.awaitProgress(20);
                 other.awaitProgress(20);
-                if (classPath.isPresent()
-                        && machine == ROLLING.getFirst()
-                        && InstalledTools.otherBuild().isEmpty()) {
-                    assertPostgres18IsRefused();
-                }
                 if (lacksBranches && machine == ROLLING.getFirst()) {
+                    assertPostgres18IsRefused();
                     ApiClient.Answer refused = branch("rolling" + restarts, "too_early");
                     assertEquals(409, refused.status(), refused::toString);
                 }

@@ -165,10 +165,11 @@ class ChartPodsIT {
     @Test
     @LongRunning
     @Tag("share-15")
-    void anUpgradeRestartsOnePodAtATime() throws IOException {
+    void anUpgradeRestartsOnePodAtATime(TestReporter progress) throws IOException {
         writeValues(Rounds.all());
         String dsn;
         if (Rounds.all()) {
+            progress.publishEntry("The previous image is built: " + Packages.previousImage());
             dsn = installPreviousRelease();
             GatewayLedger ledger = startLedger(dsn);
             cluster.deploy(HELM + WAIT);

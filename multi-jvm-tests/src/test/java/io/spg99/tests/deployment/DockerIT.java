@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.testing.rules.LongRunning;
+import io.spg99.testing.rules.OlderRelease;
+import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.InstalledTools;
 import io.spg99.tests.Limits;
@@ -217,14 +219,26 @@ class DockerIT {
     @Test
     @LongRunning
     @Tag("share-16")
-    void theDataOfThePreviousImageOpens(TestReporter progress) throws IOException {
-        lab.share(Packages.previousImage(), "previous.tar.gz");
-        laptop.run(
-                "docker load --input /share/previous.tar.gz; docker tag spg99:%s spg99".formatted(Packages.version()));
+    @OlderRelease
+    void theDataOfEarlierImagesOpens(TestReporter progress) throws IOException {
+        assertDataOpens(Packages.imageOfFormatNine(), Packages.FORMAT_NINE, progress);
+        // This image takes minutes to build.
+        if (Rounds.all()) {
+            progress.publishEntry("The previous release's image is being built.");
+            assertDataOpens(Packages.previousImage(), Packages.PREVIOUS, progress);
+        }
+    }
+
+    private void assertDataOpens(Path image, String tag, TestReporter progress) throws IOException {
+        progress.publishEntry("The image is built: " + image);
+        lab.share(image, tag + ".archive");
+        laptop.start("docker load --input /share/%s.archive; docker tag spg99:%s spg99"
+                        .formatted(tag, Packages.version()))
+                .output(Packages.IMAGE_LIMIT);
         for (String path : List.of("/var/lib/spg99", "/var/lib/postgresql/data")) {
             progress.publishEntry(path);
             String project = project(new Volume(path, "", "volumes: [data:%s]".formatted(path)));
-            write(project + "export IMAGE=spg99:" + Packages.PREVIOUS + "\n");
+            write(project + "export IMAGE=spg99:" + tag + "\n");
             laptop.run(project + "docker compose exec -T db psql app -c 'CREATE DATABASE copy TEMPLATE app'");
             laptop.run(project + UP);
             assertKeptOverDownAndUp(project);

@@ -25,8 +25,22 @@ final class Packages {
     /** The tag of the previous release's image. */
     static final String PREVIOUS = "0.0.0-previous";
 
+    /** The tag of the image of release 0.3.0. */
+    static final String FORMAT_NINE = "0.0.0-format-9";
+
     /** An image has a gigabyte, and its build installs packages, and runs the platform. */
     static final Duration IMAGE_LIMIT = Limits.HANG.multipliedBy(6);
+
+    /** A shell function that takes a directory {@code distribution}, and the version of an archive in the working directory. */
+    private static final String BUILD_IMAGE = """
+                build_image() {
+                    # The developer's own images stay as they are. Overlays do not nest.
+                    [ "$(stat --file-system --format=%T .)" = overlayfs ] && driver=vfs || driver=overlay
+                    printf '[storage]\\ndriver="%s"\\ngraphroot="%s"\\nrunroot="%s"\\n' $driver "$PWD/images" "$PWD/run" >storage.conf
+                    export CONTAINERS_STORAGE_CONF="$PWD/storage.conf" BUILDAH_ISOLATION=chroot SPG99_IMAGE_BUILDER=buildah
+                    unshare --mount sh "$1/image/build.sh" "$2" 2026-01-01T00:00:00Z . plain
+                }
+                """;
 
     private Packages() {}
 
@@ -59,11 +73,7 @@ final class Packages {
             FileTree.delete(place);
             build(image, """
                     ln -s "$ARCHIVE" .
-                    # The developer's own images stay as they are. Overlays do not nest.
-                    [ "$(stat --file-system --format=%T .)" = overlayfs ] && driver=vfs || driver=overlay
-                    printf '[storage]\\ndriver="%s"\\ngraphroot="%s"\\nrunroot="%s"\\n' $driver "$PWD/images" "$PWD/run" >storage.conf
-                    export CONTAINERS_STORAGE_CONF="$PWD/storage.conf" BUILDAH_ISOLATION=chroot SPG99_IMAGE_BUILDER=buildah
-                    unshare --mount sh "$DISTRIBUTION/image/build.sh" "$VERSION" 2026-01-01T00:00:00Z . plain
+                    build_image "$DISTRIBUTION" "$VERSION"
                     """);
         }
         return image;
@@ -73,24 +83,40 @@ final class Packages {
         return InstalledTools.directory("image-base/root.tar");
     }
 
+    static Path previousImage() throws IOException {
+        return earlierImage("previous", PREVIOUS, "build_image \"$sources/distribution\" $tag");
+    }
+
+    /** That release makes its image without a Dockerfile. */
+    static Path imageOfFormatNine() throws IOException {
+        return earlierImage(
+                "format-9",
+                FORMAT_NINE,
+                "sh \"$sources/distribution/image/build.sh\" $tag 2026-01-01T00:00:00Z \"$PWD\"");
+    }
+
     /**
-     * Builds the previous release's image from its own scripts and jars. Only its command-line client is that of this
-     * build, because {@code .ci/install} builds no other.
+     * Builds a release's image from its own scripts and jars. Only its command-line client is that of this build, because
+     * {@code .ci/install} builds no other.
      */
-    static synchronized Path previousImage() throws IOException {
-        assumeTrue(Files.isDirectory(previousSources()), "the previous release is missing: run .ci/install");
-        Path image = Prepared.directory("previous-container")
+    private static synchronized Path earlierImage(String release, String tag, String command) throws IOException {
+        Path sources = InstalledTools.directory("releases/" + release + "-sources");
+        assumeTrue(
+                Files.isDirectory(sources) && Files.isDirectory(sources.resolveSibling(release)),
+                "the release " + release + " is missing: run .ci/install");
+        Path image = Prepared.directory(release + "-container")
                 .orElseThrow()
-                .resolve(Files.getLastModifiedTime(previousSources()).toMillis() + ".tar.gz");
+                .resolve(Files.getLastModifiedTime(sources).toMillis() + ".archive");
         if (Files.notExists(image)) {
             build(image, """
+                    sources=$RELEASES/%1$s-sources tag=%2$s
                     mkdir spg99
                     tar -xzf "$ARCHIVE" -C spg99 --strip-components=1 --wildcards '*/client/*'
-                    cp -R "$RELEASES/previous/lib" "$RELEASES/previous-sources/spg99" spg99
-                    echo %1$s >spg99/RELEASE
-                    tar -c --mode=go=rX spg99 | gzip --fast >spg99-%1$s.tar.gz
-                    sh "$RELEASES/previous-sources/distribution/image/build.sh" %1$s 2026-01-01T00:00:00Z "$PWD"
-                    """.formatted(PREVIOUS));
+                    cp -R "$RELEASES/%1$s/lib" "$sources/spg99" spg99
+                    echo $tag >spg99/RELEASE
+                    tar -c --mode=go=rX spg99 | gzip --fast >spg99-$tag.tar.gz
+                    %3$s
+                    """.formatted(release, tag, command));
         }
         return image;
     }
@@ -102,7 +128,8 @@ final class Packages {
 
     private static void build(Path image, String script) throws IOException {
         Path work = Files.createDirectories(image.resolveSibling("work"));
-        ProcessBuilder builder = new ProcessBuilder("sh", "-ec", script + "mv ./*-image-* \"$0\"", image.toString());
+        ProcessBuilder builder =
+                new ProcessBuilder("sh", "-ec", BUILD_IMAGE + script + "mv ./*-image-* \"$0\"", image.toString());
         builder.environment()
                 .putAll(Map.of(
                         "JAVA_HOME",

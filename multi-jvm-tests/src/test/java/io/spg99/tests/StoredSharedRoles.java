@@ -39,7 +39,9 @@ record StoredSharedRoles(boolean rollbackUnshares) implements UpgradeSteps {
                 "forge",
                 "CREATE TABLE item AS SELECT 7",
                 "GRANT SELECT ON item TO readers, forge, gone, unshared");
-        execute(old, "forge", "BEGIN", "CREATE ROLE unshared", "ROLLBACK");
+        if (rollbackUnshares) {
+            execute(old, "forge", "BEGIN", "CREATE ROLE unshared", "ROLLBACK");
+        }
         execute(old, "postgres", "DROP ROLE gone");
     }
 

@@ -4,7 +4,8 @@
  * The library is preloaded (LD_PRELOAD) into the unmodified postgres. Each relation file that the presence map lists is
  * a sparse file of the right size, which is created at its first use. A read of a missing block waits until the agent
  * has written that block into the file. A write of a whole block needs no fetch. New relation files are added to the
- * map, so that the agent can evict their blocks once a snapshot has them. All other calls go to the C library.
+ * map, so that the agent can evict their blocks once a snapshot has them. The map also lists segments of pg_xact and
+ * pg_multixact (SLRUs), but new ones are not added. All other calls go to the C library.
  * docs/internals/read-through.md describes the design.
  *
  * PostgreSQL's processes have one thread each, and their signal handlers do no file I/O. So the library's variables

@@ -10,7 +10,7 @@
 struct header *map;
 struct entry *entries;
 
-/* Maps the presence map. A spare server starts before the map exists, so this happens at the first relation file. */
+/* Maps the presence map. A spare server starts before the map exists, so this happens at the first tracked file. */
 int attach_map(void)
 {
     char path[sizeof(agent_directory) + sizeof("/map")];
@@ -158,7 +158,7 @@ int find_entry(const char *path, struct entry **entry)
     uint32_t index;
 
     *entry = NULL;
-    if (!enabled() || path == NULL || !parse_relation(path, &key))
+    if (!enabled() || path == NULL || !(parse_relation(path, &key) || parse_slru_segment(path, &key)))
         return 0;
     if (attach_map() != 0)
         return -1;

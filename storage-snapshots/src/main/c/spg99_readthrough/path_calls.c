@@ -92,12 +92,13 @@ EXPORT int __lxstat(int version, const char *path, struct stat *result)
 }
 ALIAS(__lxstat64, __lxstat);
 
-/* Whether this is a directory of relations. */
+/* Whether this is a directory of relations or of SLRU segments. */
 static bool is_directory(const char *path, uint32_t *database)
 {
     const char *rest;
 
-    return enabled() && path != NULL && parse_directory(path, database, &rest) &&
+    return enabled() && path != NULL &&
+           (parse_directory(path, database, &rest) || parse_slru_directory(path, database, &rest)) &&
            (rest[0] == '\0' || (rest[0] == '/' && rest[1] == '\0'));
 }
 
@@ -114,7 +115,7 @@ EXPORT int mkdir(const char *path, mode_t mode)
  * Creates all listed files of a directory before it is read, except in two processes, where that would make a start
  * slow. The postmaster only looks for leftover temporary relations. The startup process only looks for the init forks
  * of unlogged relations, which are on disk from the beginning. It does need the files when it replays a CREATE DATABASE
- * that copies them, and then it has created a directory first.
+ * that copies them, and then it has created a directory first. An SLRU's directory is read only to truncate it.
  */
 EXPORT DIR *opendir(const char *path)
 {
@@ -122,7 +123,7 @@ EXPORT DIR *opendir(const char *path)
     bool looks_only = backend_type != NULL &&
                       (*backend_type == B_INVALID || (*backend_type == B_STARTUP && !made_directory));
 
-    if (is_directory(path, &database) && !looks_only)
+    if (is_directory(path, &database) && (!looks_only || is_slru(database)))
     {
         uint32_t end;
 

@@ -38,8 +38,8 @@ struct header
 
 struct entry /* listed entries are sorted by their first three fields, as unsigned numbers */
 {
-    uint32_t database;     /* OID; 0 for global/ */
-    uint32_t relation;     /* relfilenumber */
+    uint32_t database;     /* OID; 0 for global/; paths.c has those of SLRUs */
+    uint32_t relation;     /* relfilenumber, or the number of an SLRU's segment */
     uint32_t fork_segment; /* fork number << 24 | segment number */
     uint32_t blocks;       /* blocks of this file in the snapshot; 0 for an added file */
     uint32_t place;        /* PLACE_* */

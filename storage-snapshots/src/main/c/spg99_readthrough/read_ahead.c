@@ -42,6 +42,13 @@ void look_ahead(struct scan *scan, struct entry *entry, struct range range, bool
     uint32_t from;
     uint32_t to;
 
+    /* PostgreSQL opens a segment again for each page, so no scan shows. One request brings the whole segment. */
+    if (is_slru(entry->database))
+    {
+        if (far && missing)
+            send_hint(entry, 0, entry->blocks);
+        return;
+    }
     if (!continues(scan, range.first))
         *scan = (struct scan) {0};
     else if (missing && range.first < scan->hinted)

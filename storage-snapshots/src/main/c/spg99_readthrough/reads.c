@@ -1,4 +1,5 @@
 /* Reads blocks of a tracked file, and fetches those that are missing. */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 
@@ -105,6 +106,13 @@ ssize_t read_blocks(struct entry *entry, const struct io *io, struct scan *scan)
         __atomic_thread_fence(__ATOMIC_ACQUIRE);
         if (__atomic_load_n(&entry->evictions, __ATOMIC_ACQUIRE) != evictions)
             continue;
+        /* The segment was removed after it was opened. PostgreSQL would take its holes for running transactions. */
+        if (is_slru(entry->database) && range.first < entry->blocks &&
+            (state_of(entry, range.first) & (READABLE | CUT)) == (READABLE | CUT))
+        {
+            errno = EIO;
+            return -1;
+        }
         if (hit)
             count_hits(range.end - range.first);
         if (!far)

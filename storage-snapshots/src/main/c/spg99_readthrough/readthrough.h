@@ -121,6 +121,9 @@ bool handle_interrupt(void);
 
 bool parse_directory(const char *path, uint32_t *database, const char **rest);
 bool parse_relation(const char *path, struct entry *key);
+bool is_slru(uint32_t database);
+bool parse_slru_directory(const char *path, uint32_t *database, const char **rest);
+bool parse_slru_segment(const char *path, struct entry *key);
 void name_of(const struct entry *entry, char *name);
 
 /* files.c */

@@ -26,7 +26,7 @@ public final class HotBlocks {
     /** 100,000 ranges, some 3 MB. */
     private static final int MOST_BYTES = 4 << 20;
 
-    private static final Pattern LINE = Pattern.compile("([a-z0-9/_.]{1,60}) ([0-9]{1,9}) ([0-9]{1,9})");
+    private static final Pattern LINE = Pattern.compile("([a-zA-F0-9/_.]{1,60}) ([0-9]{1,9}) ([0-9]{1,9})");
 
     private final ObjectStore objects;
     private final String prefix;
@@ -129,7 +129,7 @@ public final class HotBlocks {
             }
             Matcher parts = LINE.matcher(line);
             if (parts.matches()) {
-                Optional<RelationFile> file = RelationFile.parse(parts.group(1));
+                Optional<RelationFile> file = RelationFile.parseWithSlru(parts.group(1));
                 int first = Integer.parseInt(parts.group(2));
                 int count = Integer.parseInt(parts.group(3));
                 if (file.isPresent() && count > 0) {

@@ -134,6 +134,9 @@ final class CacheStatistics {
         long dirty = 0;
         long total = 0;
         for (int file = 0; file < map.files(); file++) {
+            if (map.isSlru(file)) {
+                continue;
+            }
             total += map.blocks(file);
             PresenceMap.Local local = map.local(file);
             resident += local.resident();

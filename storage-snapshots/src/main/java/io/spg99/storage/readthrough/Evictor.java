@@ -440,7 +440,7 @@ final class Evictor {
 
     private long sweepFile(Pass pass, int file, long most, IntFunction<BitSet> spared, HolePunch program)
             throws IOException {
-        if (file >= map.files() || map.place(file) != PresenceMap.HERE) {
+        if (file >= map.files() || map.place(file) != PresenceMap.HERE || map.isSlru(file)) {
             return 0;
         }
         Lsn sourceEnd = pass == Pass.EVICT_CLEAN ? null : source.end();
@@ -493,7 +493,7 @@ final class Evictor {
      * The same is true of sequences, which {@link #compareChanged} knows by their single block. All of them are small.
      */
     private boolean isComparable(int file) {
-        return map.file(file).fork() == RelationFile.Fork.MAIN;
+        return map.file(file).fork() == RelationFile.Fork.MAIN && !map.isSlru(file);
     }
 
     private int endOfDirty(int file, int first, int limit) {

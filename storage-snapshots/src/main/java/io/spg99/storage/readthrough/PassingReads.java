@@ -52,6 +52,7 @@ final class PassingReads {
         // An empty page of a visibility map must stay in the cache, as BlockFetcher explains.
         if (map.file(block.file()).fork() == RelationFile.Fork.VISIBILITY_MAP
                 || map.state(block.file(), block.first()) != PresenceMap.MISSING
+                || map.isSlru(block.file())
                 || evictor.hasRoom()
                 || isRepeated(block)) {
             return Optional.empty();

@@ -110,6 +110,9 @@ final class PresenceMap {
     /** States are written at the creation up to this length, which covers 4 GB. That is faster than a fault per page. */
     private static final int WRITTEN_STATES = 256 << 10;
 
+    /** SLRUs get only this part of a list of used blocks, because they precede the tenant's catalogs. */
+    private static final int SLRU_SHARE = 16;
+
     /** The lowest bit of each state in a word. */
     private static final int EACH_STATE = 0x1111_1111;
 
@@ -252,6 +255,14 @@ final class PresenceMap {
                 bytes.getInt(entry + 4),
                 RelationFile.Fork.of(forkSegment >>> 24),
                 forkSegment & 0xFF_FFFF);
+    }
+
+    /**
+     * Whether the file is a segment of an {@link Slru}. Its local blocks are never evicted and do not count towards the
+     * cache's limit, because PostgreSQL may read them again in a critical section.
+     */
+    boolean isSlru(int index) {
+        return Slru.hasOid(bytes.getInt(entry(index)));
     }
 
     /** Blocks that a listed file had when the map was made; 0 for others. */
@@ -530,8 +541,14 @@ final class PresenceMap {
     List<BlockRange> used(int most) {
         List<BlockRange> ranges = new ArrayList<>();
         int left = most;
+        int leftOfSlrus = most / SLRU_SHARE;
         for (int file = 0; file < files() && left > 0; file++) {
-            if (place(file) == HERE) {
+            if (place(file) == HERE && isSlru(file)) {
+                int allowed = Math.min(left, leftOfSlrus);
+                int added = allowed - addUsed(file, allowed, ranges);
+                leftOfSlrus -= added;
+                left -= added;
+            } else if (place(file) == HERE) {
                 left = addUsed(file, left, ranges);
             }
         }

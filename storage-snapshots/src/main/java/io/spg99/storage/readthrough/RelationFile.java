@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One file of a relation: one segment of one fork.
+ * One file of a relation: one segment of one fork. It can also stand for a segment of an {@link Slru}.
  *
  * @param database OID, 0 for what all databases share
  * @param relation relfilenumber
@@ -82,15 +82,27 @@ public record RelationFile(int database, int relation, Fork fork, int segment) i
                 segment == null ? 0 : Integer.parseInt(segment)));
     }
 
+    /** Like {@link #parse}, but it also accepts the segments of an {@link Slru}. */
+    public static Optional<RelationFile> parseWithSlru(String path) {
+        return Slru.parse(path).or(() -> parse(path));
+    }
+
+    public boolean isSlru() {
+        return Slru.hasOid(database);
+    }
+
     /** Relative to the data directory. */
     public String path() {
+        if (isSlru()) {
+            return Slru.path(this);
+        }
         String directory = database == 0 ? "global" : "base/" + Integer.toUnsignedString(database);
         return directory + "/" + Integer.toUnsignedString(relation) + fork.suffix + (segment == 0 ? "" : "." + segment);
     }
 
     /** Returns whether it belongs to a system catalog that was never rewritten. */
     public boolean isCatalog() {
-        return Integer.compareUnsigned(relation, FIRST_USER_RELATION) < 0;
+        return !isSlru() && Integer.compareUnsigned(relation, FIRST_USER_RELATION) < 0;
     }
 
     /** What an unlogged relation has, and no other. */

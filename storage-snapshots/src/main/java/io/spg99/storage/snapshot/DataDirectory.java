@@ -220,7 +220,16 @@ public record DataDirectory(Path root) {
 
     /** Writes files of a snapshot, whose blocks it fetches together. Their directories must exist. */
     void write(SnapshotReader snapshot, List<SnapshotFile> files, OsUser user) throws IOException {
-        List<FilePart> missing = new ArrayList<>();
+        write(snapshot, files, List.of(), user);
+    }
+
+    /** Also writes parts of other files, and gives those files their full size. */
+    void write(SnapshotReader snapshot, List<SnapshotFile> files, List<FilePart> parts, OsUser user)
+            throws IOException {
+        List<FilePart> missing = new ArrayList<>(parts);
+        for (FilePart part : parts) {
+            allocate(part.file(), user);
+        }
         for (SnapshotFile file : files) {
             // A new file is all zeros, and one that exists is the base image's.
             int there = allocate(file, user) ? SnapshotFile.ZEROS : SnapshotFile.IMAGE;

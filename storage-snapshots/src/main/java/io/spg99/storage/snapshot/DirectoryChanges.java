@@ -2,11 +2,13 @@ package io.spg99.storage.snapshot;
 
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.readthrough.Slru;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
@@ -47,7 +49,7 @@ record DirectoryChanges(Path root, List<String> directories, List<FileChange> fi
             files.put(absent.path(), FileChange.none(old.file(absent.path()).orElseThrow()));
         }
         DataDirectory.Content content = directory.content();
-        SortedMap<String, FileChange> compared = new TreeMap<>();
+        List<FilePart> compared = new ArrayList<>();
         for (Map.Entry<String, DataDirectory.Stamp> entry : content.files().entrySet()) {
             String path = entry.getKey();
             long size = entry.getValue().size();
@@ -60,23 +62,33 @@ record DirectoryChanges(Path root, List<String> directories, List<FileChange> fi
             } else if (known.isEmpty() || size == 0) {
                 files.put(path, FileChange.whole(path, size));
             } else {
-                Optional<BitSet> changed =
-                        through.flatMap(agent -> RelationFile.parse(path).flatMap(agent::changed));
-                FileChange change = FileChange.of(known.get(), size, changed.orElseGet(BitSet::new));
-                (changed.isPresent() ? files : compared).put(path, change);
+                Optional<BitSet> changed = through.flatMap(
+                        agent -> RelationFile.parseWithSlru(path).flatMap(agent::changed));
+                files.put(path, change(known.get(), size, changed, compared));
             }
         }
-        compare(before, directory.root(), compared);
-        files.putAll(compared);
+        compare(before, directory.root(), compared, files);
         return new DirectoryChanges(directory.root(), content.directories(), List.copyOf(files.values()));
     }
 
+    /** Returns what is known to be written, and adds the blocks that may be to {@code compared}. */
+    private static FileChange change(SnapshotFile known, long size, Optional<BitSet> changed, List<FilePart> compared) {
+        int shared = Math.min(known.blocks(), Blocks.count(size));
+        if (changed.isEmpty()) {
+            compared.add(new FilePart(known, 0, shared));
+        } else if (Slru.parse(known.path()).isPresent()) {
+            // PostgreSQL also writes unchanged pages. A repair needs the same layer as from a segment that was whole.
+            changed.get().get(0, shared).stream().forEach(block -> compared.add(new FilePart(known, block, 1)));
+        } else {
+            return FileChange.of(known, size, changed.get());
+        }
+        return FileChange.of(known, size, new BitSet());
+    }
+
     /** Marks the blocks as written that differ from the snapshot. */
-    private static void compare(SnapshotReader before, Path root, SortedMap<String, FileChange> files)
+    private static void compare(
+            SnapshotReader before, Path root, List<FilePart> shared, SortedMap<String, FileChange> files)
             throws IOException {
-        List<FilePart> shared = files.values().stream()
-                .map(file -> new FilePart(file.known(), 0, Math.min(file.known().blocks(), file.blocks())))
-                .toList();
         byte[] block = new byte[Blocks.SIZE];
         before.read(shared, (part, old, offset) -> {
             FileChange file = Objects.requireNonNull(files.get(part.file().path()));

@@ -52,7 +52,7 @@ final class LayerContents {
         }
     }
 
-    /** The blocks of relation files that are in one group of a layer, in the order in which they are there. */
+    /** The blocks of read-through files that are in one group of a layer, in the order in which they are there. */
     List<BlockRange> group(int layer, int group) {
         long[] of = runs[layer];
         int first = group * LayerFormat.GROUP;
@@ -67,7 +67,7 @@ final class LayerContents {
             SnapshotFile.Run run = in.inlineRuns().get(number - firstRuns[file]);
             int from = Math.max(first, run.position());
             int to = Math.min(end, run.position() + run.count());
-            Optional<RelationFile> relation = from < to ? RelationFile.parse(in.path()) : Optional.empty();
+            Optional<RelationFile> relation = from < to ? RelationFile.parseWithSlru(in.path()) : Optional.empty();
             relation.ifPresent(one -> found.add(new BlockRange(one, run.first() + from - run.position(), to - from)));
         }
         return found;

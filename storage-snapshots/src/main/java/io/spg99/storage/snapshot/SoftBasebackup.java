@@ -4,6 +4,7 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.RelationFile;
+import io.spg99.storage.readthrough.Slru;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * The thin startup image of a snapshot: what PostgreSQL must find on its disk, and a table of everything else, which is read
@@ -21,8 +23,8 @@ import java.util.TreeMap;
  *
  * @param sizes   the files to be read through, in blocks
  * @param there   of these, the ones that are on the disk already, of the right size
- * @param present of their blocks, those that the base image has as the snapshot does
- * @param inImage the same of the files that are not on the disk
+ * @param present of their blocks, those that are on the disk as the snapshot has them
+ * @param inImage the blocks of the other files that the base image has as the snapshot does
  * @param image   the base image's files
  */
 public record SoftBasebackup(
@@ -33,7 +35,8 @@ public record SoftBasebackup(
         Path image) {
 
     /**
-     * Makes directories and all files that are no relations. Init forks of unlogged relations are made too, and these relations'
+     * Makes directories, the files that are not read through, and what {@link SlruSegments} chooses.
+     * Init forks of unlogged relations are made too, and these relations'
      * other forks left out: recovery makes them anew from the init forks. Files that the base image has as they are stay as they
      * are, and are not in the table. Blocks for as long as that takes.
      *
@@ -54,7 +57,7 @@ public record SoftBasebackup(
             if (file.isInImage(stamp)) {
                 continue;
             }
-            Optional<RelationFile> relation = RelationFile.parse(file.path());
+            Optional<RelationFile> relation = SlruSegments.readThrough(file).or(() -> RelationFile.parse(file.path()));
             if (relation.isEmpty() || relation.get().fork() == RelationFile.Fork.INIT) {
                 whole.add(file);
             } else if (!unlogged.contains(relation.get().initFork())) {
@@ -67,7 +70,15 @@ public record SoftBasebackup(
                 }
             }
         }
-        directory.write(snapshot, whole, user);
+        List<FilePart> parts = new ArrayList<>();
+        for (FilePart part : SlruSegments.startParts(manifest)) {
+            RelationFile segment = Slru.parse(part.file().path()).orElseThrow();
+            if (made.sizes.containsKey(segment)) {
+                parts.add(part);
+                made.present.add(new BlockRange(segment, part.first(), part.count()));
+            }
+        }
+        directory.write(snapshot, whole, parts, user);
         return made;
     }
 
@@ -102,7 +113,7 @@ public record SoftBasebackup(
         List<FilePart> first = new ArrayList<>();
         int room = SnapshotReader.KEPT_OF_FILES - 1;
         for (FilePart part : storedStartFiles(snapshot.manifest())) {
-            int stored = (int) part.file().storedBlocks();
+            int stored = (int) Math.min(part.count(), part.file().storedBlocks());
             if (part.file().path().equals(DataDirectory.CONTROL)) {
                 first.add(part);
             } else if (stored <= room) {
@@ -113,15 +124,17 @@ public record SoftBasebackup(
         snapshot.touch(first);
     }
 
-    /** The files that {@link #lay} writes in full, and that have blocks in layers. */
+    /** What {@link #lay} writes of the files that have blocks in layers. */
     private static List<FilePart> storedStartFiles(Manifest manifest) {
-        return manifest.dataFiles().stream()
-                .filter(file -> file.storedBlocks() > 0 && !isReadThrough(file.path()))
-                .map(file -> new FilePart(file, 0, file.blocks()))
-                .toList();
+        Stream<FilePart> whole = manifest.dataFiles().stream()
+                .filter(file -> file.storedBlocks() > 0
+                        && SlruSegments.readThrough(file).isEmpty()
+                        && !isReadThrough(file.path()))
+                .map(file -> new FilePart(file, 0, file.blocks()));
+        return Stream.concat(whole, SlruSegments.startParts(manifest).stream()).toList();
     }
 
-    /** Whether a start leaves the file to read-through instead of writing it. */
+    /** Whether this is a file of a relation that a start leaves to read-through. */
     static boolean isReadThrough(String path) {
         return RelationFile.parse(path)
                 .filter(relation -> relation.fork() != RelationFile.Fork.INIT)

@@ -127,6 +127,11 @@ class SnapshotBuilderTest {
         return manifest;
     }
 
+    private static byte[] lastBlock(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        return Arrays.copyOfRange(bytes, bytes.length - Blocks.SIZE, bytes.length);
+    }
+
     private static Clock at(long millis) {
         return Clock.fixed(Instant.ofEpochMilli(millis), ZoneOffset.UTC);
     }
@@ -332,7 +337,10 @@ class SnapshotBuilderTest {
         List<BlockRange> all = reader.inOrder(everyBlock(manifest));
         assertEquals(
                 expected.values().stream().flatMap(List::stream).toList(),
-                all.stream().filter(block -> block.file().database() == 16384).toList());
+                all.stream()
+                        .filter(block ->
+                                block.file().database() == 16384 || block.file().isSlru())
+                        .toList());
         assertArrayEquals(bytes(all), read(source, all));
         for (int i = 0; i < 50; i++) {
             List<BlockRange> some =
@@ -340,7 +348,7 @@ class SnapshotBuilderTest {
             assertArrayEquals(bytes(some), read(source, some), "blocks=" + some);
         }
         for (SnapshotFile file : manifest.files()) {
-            Optional<RelationFile> relation = RelationFile.parse(file.path());
+            Optional<RelationFile> relation = RelationFile.parseWithSlru(file.path());
             for (int block = 0; relation.isPresent() && block < file.blocks(); block++) {
                 SnapshotFile.Run run = new FileRuns(file.runs()).of(block, 1).getFirst();
                 if (run.layer() >= 0) {
@@ -427,7 +435,7 @@ class SnapshotBuilderTest {
 
         assertEquals(2, start.calls.get());
         for (String path : List.of("global/pg_control", "pg_xact/0000", "pg_xact/0005")) {
-            assertEquals(-1, Files.mismatch(data.resolve(path), pgdata.resolve(path)), path);
+            assertArrayEquals(lastBlock(data.resolve(path)), lastBlock(pgdata.resolve(path)), path);
         }
         CountingStore recorded = new CountingStore(objects);
         SnapshotReader recording =
@@ -475,7 +483,7 @@ class SnapshotBuilderTest {
         Map<RelationFile, BitSet> blocks = new HashMap<>();
         blocks.put(new RelationFile(16384, 999, RelationFile.Fork.MAIN, 0), BitSet.valueOf(new long[] {1}));
         for (SnapshotFile file : manifest.files()) {
-            RelationFile.parse(file.path()).ifPresent(relation -> {
+            RelationFile.parseWithSlru(file.path()).ifPresent(relation -> {
                 BitSet every = new BitSet();
                 every.set(0, file.blocks() + 2);
                 blocks.put(relation, every);
@@ -492,7 +500,7 @@ class SnapshotBuilderTest {
     private static Map<Long, List<BlockRange>> groups(Manifest manifest) {
         Map<Long, TreeMap<Integer, BlockRange>> groups = new TreeMap<>();
         for (SnapshotFile file : manifest.files()) {
-            Optional<RelationFile> relation = RelationFile.parse(file.path());
+            Optional<RelationFile> relation = RelationFile.parseWithSlru(file.path());
             for (SnapshotFile.Run run : relation.isPresent() ? file.runs() : List.<SnapshotFile.Run>of()) {
                 for (int block = run.first(); run.layer() >= 0 && block < run.end(); block++) {
                     groups.computeIfAbsent(groupOf(run, block), key -> new TreeMap<>())

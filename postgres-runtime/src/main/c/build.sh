@@ -62,6 +62,10 @@ describe() {
             loss="a database with logical replication does not start"
             ;;
         spg99_statistics) loss="pg_stat_statements keeps texts of any length" ;;
+        spg99_age)
+            options="$options -D_GNU_SOURCE"
+            loss="spg99 bench age does not run"
+            ;;
         spg99_upgrade) loss="major upgrades are refused" ;;
         spg99_session)
             options="-std=gnu11 -fPIC -shared -fvisibility=hidden"

@@ -1346,6 +1346,22 @@ extern void AbortCurrentTransaction(void);
 extern bool IsInParallelMode(void);
 extern void CommandCounterIncrement(void);
 
+/*** access/transam.h ***/
+
+extern void AdvanceNextFullTransactionIdPastXid(TransactionId xid);
+
+/*** access/multixact.h ***/
+
+typedef uint32_t MultiXactId;
+typedef uint32_t MultiXactOffset;
+
+ENUM_TYPE(MultiXactStatus);
+#define MultiXactStatusForKeyShare 0
+
+extern void MultiXactAdvanceNextMXact(MultiXactId least, MultiXactOffset least_offset);
+extern void MultiXactIdSetOldestMember(void);
+extern MultiXactId MultiXactIdCreate(TransactionId a, MultiXactStatus of_a, TransactionId b, MultiXactStatus of_b);
+
 /*** utils/resowner.h ***/
 
 ENUM_TYPE(ResourceReleasePhase);

@@ -11,6 +11,7 @@ import io.spg99.storage.wal.WalHistory;
 import io.spg99.verify.Coverage.Visited;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -64,6 +65,20 @@ final class Checker {
         if (truth.put(wal.generation(), wal) != null) {
             throw new Violation("one history", "two writers of generation=" + wal.generation());
         }
+    }
+
+    /** Returns a lineage with the terms that were cut off, as its first generation has really continued them. */
+    WalHistory whole(WalHistory lineage) {
+        if (!lineage.isCut()) {
+            return lineage;
+        }
+        List<WalHistory.Term> terms =
+                new ArrayList<>(wal(lineage.first().generation()).lineage().terms());
+        if (!terms.removeLast().equals(lineage.first())) {
+            throw new Violation("one history", "a cut has moved the begin of a generation: " + terms(lineage));
+        }
+        terms.addAll(lineage.terms());
+        return new WalHistory(terms);
     }
 
     // W1
@@ -137,7 +152,7 @@ final class Checker {
                 "W1",
                 safekeeper + " would come back",
                 probe(safekeeper).view(),
-                view.history().upTo(end),
+                whole(view.history()).upTo(end),
                 end);
     }
 
@@ -168,8 +183,10 @@ final class Checker {
         }
     }
 
-    private static void contains(String rule, String who, TimelineLog.View view, WalHistory history, Lsn end) {
-        if (!history.commonEnd(end, view.history(), view.flushed()).equals(end)) {
+    private void contains(String rule, String who, TimelineLog.View view, WalHistory history, Lsn end) {
+        if (!whole(history)
+                .commonEnd(end, whole(view.history()), view.flushed())
+                .equals(end)) {
             throw new Violation(
                     rule,
                     "%s with %s up to %s instead of %s up to %s"
@@ -229,7 +246,9 @@ final class Checker {
         }
         Lsn from = known == null
                 ? view.history().begin()
-                : Lsn.min(changed, view.history().commonEnd(view.flushed(), known.history(), known.flushed()));
+                : Lsn.min(
+                        changed,
+                        whole(view.history()).commonEnd(view.flushed(), whole(known.history()), known.flushed()));
         verify(safekeeper, view, Lsn.max(from, view.horizon()));
         safekeeper.verified(view);
         if (known == null
@@ -267,7 +286,13 @@ final class Checker {
     }
 
     private void verify(SafekeeperSim safekeeper, TimelineLog.View view, Lsn from) {
-        WalHistory history = view.history();
+        if (view.history().lacks(view.horizon().plus(-1))) {
+            throw new Violation(
+                    "W3",
+                    "%s has WAL from %s on, but only the terms %s"
+                            .formatted(safekeeper, view.horizon(), terms(view.history())));
+        }
+        WalHistory history = whole(view.history());
         GenerationWal last = truth.get(history.last().generation());
         if (last == null || !last.lineage().equals(history)) {
             throw new Violation(
@@ -312,9 +337,9 @@ final class Checker {
 
     private void hold(SafekeeperSim safekeeper, TimelineLog.View view) {
         Map<Integer, Lsn> mine = held.computeIfAbsent(safekeeper, any -> new HashMap<>());
-        for (int i = 0; i < view.history().terms().size(); i++) {
-            int generation = view.history().terms().get(i).generation();
-            mine.merge(generation, view.history().endOf(i, view.flushed()), Lsn::max);
+        WalHistory history = whole(view.history());
+        for (int i = 0; i < history.terms().size(); i++) {
+            mine.merge(history.terms().get(i).generation(), history.endOf(i, view.flushed()), Lsn::max);
         }
     }
 
@@ -416,7 +441,7 @@ final class Checker {
                     .anyMatch(other -> {
                         TimelineLog.View view = other.verified();
                         return view != null
-                                && history.commonEnd(end, view.history(), view.flushed())
+                                && history.commonEnd(end, whole(view.history()), view.flushed())
                                         .equals(end);
                     });
             if (!elsewhere) {
@@ -429,7 +454,8 @@ final class Checker {
     }
 
     /** Either it is part of the one history, or that is part of it. */
-    private void committed(String what, WalHistory history, Lsn end) {
+    private void committed(String what, WalHistory lineage, Lsn end) {
+        WalHistory history = whole(lineage);
         Lsn common = history.commonEnd(end, committed, committedEnd);
         if (common.equals(end)) {
             return;
@@ -444,8 +470,8 @@ final class Checker {
         committedEnd = end;
     }
 
-    private static boolean includes(QuorumReply.Prepared answer, int generation, Lsn end) {
-        return !end.isAfter(answer.end()) && answer.history().generationAt(end.plus(-1)) == generation;
+    private boolean includes(QuorumReply.Prepared answer, int generation, Lsn end) {
+        return !end.isAfter(answer.end()) && whole(answer.history()).generationAt(end.plus(-1)) == generation;
     }
 
     private static String lacks(QuorumReply.Prepared answer, int generation, Lsn end) {
@@ -476,7 +502,7 @@ final class Checker {
             throw new Violation(
                     "one history", "generation=%d is chosen for by %s and by %s".formatted(generation, other, owner));
         }
-        WalHistory begins = history.append(generation, end);
+        WalHistory begins = whole(history).append(generation, end);
         WalHistory before = begun.put(generation, begins);
         if (before != null && !before.equals(begins)) {
             throw new Violation(

@@ -71,6 +71,9 @@ final class Coverage {
         REMOVED_SEGMENTS_BACK,
         /** A Safekeeper lacked what the others had removed. */
         LOGS_BEGUN_AT_THE_HORIZON,
+        LINEAGES_CUT,
+        /** A Safekeeper had no term in common with the others, because they had cut all that it knew. */
+        RETURNS_AFTER_ALL_KEPT_TERMS,
         READS_AT_THE_QUORUM_POSITION,
         /** Files of generations that were over were cut to their own WAL. */
         ROOM_GIVEN_BACK,

@@ -437,6 +437,8 @@ final class HistorySimulation {
             removed(key, HistoryVisited.LAYERS_DELETED);
         } else if (key.contains("/wal/") && !key.endsWith(".history")) {
             removed(key, HistoryVisited.WAL_SEGMENTS_DELETED);
+        } else if (key.contains("/lineage/")) {
+            removed(key, HistoryVisited.LINEAGE_CHUNKS_DELETED);
         } else if (key.contains("-only-")) {
             removed(key, HistoryVisited.PINS_NARROWED);
         } else if (key.startsWith(Pins.DELETED)) {

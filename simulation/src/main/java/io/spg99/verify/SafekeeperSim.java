@@ -240,7 +240,8 @@ final class SafekeeperSim {
                                 self,
                                 timers,
                                 () -> logger,
-                                timelineId.group())));
+                                timelineId.group(),
+                                world.cuts())));
         opening = false;
         if (!next.isAlive()) {
             return;
@@ -406,12 +407,19 @@ final class SafekeeperSim {
     void verified(TimelineLog.View view) {
         if (verified != null
                 && !verified.history()
-                        .commonEnd(verified.flushed(), view.history(), view.flushed())
+                        .commonEnd(verified.flushed(), world.checker().whole(view.history()), view.flushed())
                         .equals(verified.flushed())) {
             coverage.count(Visited.DIVERGENT_TAILS_CUT);
         }
         if (verified != null && verified.flushed().isBefore(view.horizon())) {
             coverage.count(Visited.LOGS_BEGUN_AT_THE_HORIZON);
+        }
+        if (verified != null
+                && verified.history().begin().isBefore(view.history().begin())) {
+            coverage.count(
+                    verified.generation() < view.history().first().generation()
+                            ? Visited.RETURNS_AFTER_ALL_KEPT_TERMS
+                            : Visited.LINEAGES_CUT);
         }
         verified = view;
         diedCutting = false;

@@ -6,6 +6,8 @@ import static io.spg99.verify.SimTimeline.SEGMENT;
 
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
+import io.spg99.storage.safekeeper.ArchiveWriter;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
@@ -17,6 +19,7 @@ import io.spg99.storage.snapshot.SnapshotFile;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import io.spg99.verify.SimTimeline.Commit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
 
 /**
  * Stands in for PostgreSQL in a redo worker and in a seal. A page is a file of one block in a layer of its own, which
@@ -37,6 +41,7 @@ record SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock cloc
     static final String IMAGE = "image";
 
     private static final int BLOCK = 8192;
+    private static final LineageChunking CHUNKING = new LineageChunking(2);
 
     WalArchive archive(TimelineId timeline) {
         return new WalArchive(bucket, timeline, SEGMENT, 1);
@@ -45,7 +50,15 @@ record SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock cloc
     /** Archives all acknowledged commits, and returns their end. */
     Lsn archiveAll(SimTimeline timeline) throws IOException {
         Lsn end = timeline.end();
-        archive(timeline.id()).store(timeline.base(), timeline.history(), end, false, timeline.wal());
+        WalHistory lineage = CHUNKING.cut(timeline.history(), timeline.horizon);
+        new ArchiveWriter(
+                        archive(timeline.id()),
+                        timeline.base(),
+                        () -> false,
+                        new Semaphore(1),
+                        ArchiveWriter.Listener.NONE,
+                        CHUNKING)
+                .store(lineage, timeline.base().start(), end, timeline.wal());
         return end;
     }
 
@@ -66,7 +79,11 @@ record SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock cloc
                 manifest(timeline.base(), timeline.history().upTo(end).last().generation(), redo, end, layers);
         CommitSummary summary = new CommitSummary(Optional.of(timeline.lastCommitAt(end)), Instant.EPOCH, List.of());
         new CommitSummaries(bucket, timeline.id(), 1).put(SnapshotStore.name(made), summary, List.of());
-        return store.publish(made, before);
+        boolean published = store.publish(made, before);
+        if (published) {
+            timeline.horizon = Lsn.max(timeline.horizon, made.walStart());
+        }
+        return published;
     }
 
     /** Replays what object storage has, and nothing else, as the real seal does. */
@@ -79,8 +96,13 @@ record SimRedo(SimBucket bucket, Scheduler scheduler, SimTasks tasks, Clock cloc
                 : new CommitSummaries(bucket, source.timeline(), 1).of(before).upperBound();
         Lsn end = Lsn.max(before.end(), wal.end());
         ByteBuffer records = ByteBuffer.allocate((int) end.minus(before.walStart()));
-        archive(source.timeline())
-                .read(source, wal.history(), before.walStart(), end, (at, bytes) -> records.put(bytes));
+        WalArchive archive = archive(source.timeline());
+        archive.read(
+                source,
+                archive.lineage(wal.history(), before.walStart(), end),
+                before.walStart(),
+                end,
+                (at, bytes) -> records.put(bytes));
         records.position((int) before.end().minus(before.walStart()));
         long[] pages = old.clone();
         Lsn cut = before.end();

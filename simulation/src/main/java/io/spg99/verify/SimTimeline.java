@@ -59,6 +59,9 @@ final class SimTimeline {
     boolean deleted;
     boolean hasReader;
 
+    /** The Safekeepers would have cut the lineage before this position. */
+    Lsn horizon = Lsn.ZERO;
+
     /** @param inheritedUpTo the time of the latest commit in {@code firstPages}; the epoch if there is none */
     SimTimeline(TimelineBase base, long[] firstPages, Instant inheritedUpTo, Instant createdAt, Duration retention) {
         this.base = base;

@@ -1,5 +1,7 @@
 package io.spg99.verify;
 
+import io.spg99.nodes.safekeeper.log.LineageCuts;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
@@ -74,6 +76,8 @@ final class Simulation {
     /** Of every Safekeeper. */
     private final long maxWal;
 
+    private final LineageCuts cuts;
+
     /** Disks are lost just when they have promised something, and replaced at once. */
     private final boolean forgetful;
 
@@ -134,6 +138,8 @@ final class Simulation {
         commitInterval = scheduler.between(20, 200) * Scheduler.MILLI;
         dueling = scheduler.chance(0.3);
         restoring = scheduler.chance(0.4);
+        // The Safekeepers get their consent at different times, as after an upgrade.
+        cuts = new LineageCuts(new LineageChunking(1 + Math.floorMod(seed, 4)), urgent -> scheduler.chance(0.7));
         maxWal = scheduler.chance(0.5) ? Long.MAX_VALUE : scheduler.between(1, 4) * GenerationWal.SEGMENT_SIZE;
         forgetful = scheduler.chance(0.2);
         // Every seed has its own mixture, and lacks some kinds altogether.
@@ -182,6 +188,10 @@ final class Simulation {
 
     long commitInterval() {
         return commitInterval;
+    }
+
+    LineageCuts cuts() {
+        return cuts;
     }
 
     long maxWal() {

@@ -160,7 +160,9 @@ final class WriterSim implements SimConnection.Server {
         }
         scheduler.ownFiber().pause(scheduler.between(5, 60) * Scheduler.MILLI);
         GenerationWal written = new GenerationWal(
-                scheduler.random().split(), start.history().append(generation(), start.end()), walker.lastRecord());
+                scheduler.random().split(),
+                world.checker().whole(start.history()).append(generation(), start.end()),
+                walker.lastRecord());
         world.checker().written(written);
         wal = written;
         written.record(40);

@@ -149,7 +149,7 @@ final class ControlRole {
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
         new JobWaker(catalog, databases, system, Clock.systemUTC()).keepRunning();
-        node.spawn(PatchGate.serve(catalog, nodes::membersWithout), "patch-gate");
+        PatchGate.start(node, catalog, nodes::membersWithout);
         node.spawn(
                 GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");
         SqlRunner sql = new SqlRunner(

@@ -32,6 +32,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.BindException;
@@ -77,7 +78,7 @@ final class PageserverRole {
         Path postgres = node.settings().postgres();
         Clock clock = Clock.systemUTC();
         WalUploader uploader = new WalUploader(
-                objects, identity, formats::allowsDeletion, node.resources().meters());
+                objects, identity, formats::allowsDeletion, node.resources().meters(), LineageChunking.of(config));
         PatchConsent consent = new PatchConsent(node.system());
         RedoWorker worker = RedoWorker.open(
                         storage.binaries(),

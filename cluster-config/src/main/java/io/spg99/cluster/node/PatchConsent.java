@@ -12,6 +12,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.AskPattern;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
+import org.apache.pekko.actor.typed.receptionist.ServiceKey;
 
 /** A Pageserver's side of the {@link PatchGate}. Thread-safe. */
 final class PatchConsent implements BooleanSupplier {
@@ -32,7 +33,10 @@ final class PatchConsent implements BooleanSupplier {
     @Override
     public boolean getAsBoolean() {
         try {
-            if (!open && ask().toCompletableFuture().get(2 * ANSWER_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+            if (!open
+                    && ask(system, PatchGate.KEY)
+                            .toCompletableFuture()
+                            .get(2 * ANSWER_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
                 open = true;
             }
         } catch (InterruptedException e) {
@@ -43,15 +47,15 @@ final class PatchConsent implements BooleanSupplier {
         return open;
     }
 
-    private CompletionStage<Boolean> ask() {
+    static CompletionStage<Boolean> ask(ActorSystem<?> system, ServiceKey<PatchGate.Request> gate) {
         return AskPattern.<Receptionist.Command, Receptionist.Listing>ask(
                         system.receptionist(),
-                        replyTo -> Receptionist.find(PatchGate.KEY, replyTo),
+                        replyTo -> Receptionist.find(gate, replyTo),
                         ANSWER_LIMIT,
                         system.scheduler())
                 .thenCompose(listing -> {
                     Optional<ActorRef<PatchGate.Request>> control =
-                            listing.getServiceInstances(PatchGate.KEY).stream().findAny();
+                            listing.getServiceInstances(gate).stream().findAny();
                     return control.isEmpty()
                             ? CompletableFuture.completedStage(false)
                             : AskPattern.ask(control.get(), PatchGate.Request::new, ANSWER_LIMIT, system.scheduler())

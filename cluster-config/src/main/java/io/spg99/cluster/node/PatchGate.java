@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a Pageserver whether it may store patches. The first ones end the way back to the previous release, so a control
- * node must record that in the catalog before. It runs on each control node, and has no state.
+ * Tells a storage node whether it may begin to store patches or to cut lineages. Either ends the way back to an earlier
+ * release, so a control node must record that in the catalog before. It runs on each control node, and has no state.
+ * Older nodes know its messages by this class's name.
  */
 final class PatchGate {
 
@@ -27,7 +28,12 @@ final class PatchGate {
 
     static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-patch-gate");
 
-    /** No user asks for patches, so they must not take an operator's way back right after an upgrade. */
+    static final ServiceKey<Request> CUTS = ServiceKey.create(Request.class, "spg99-cut-gate");
+
+    /** Does not wait for {@link #WAY_BACK}. */
+    static final ServiceKey<Request> URGENT_CUTS = ServiceKey.create(Request.class, "spg99-urgent-cut-gate");
+
+    /** No user asks for these features, so they must not take an operator's way back right after an upgrade. */
     private static final Duration WAY_BACK = Duration.ofDays(7);
 
     record Request(ActorRef<Answer> replyTo) implements NodeMessage {}
@@ -36,16 +42,20 @@ final class PatchGate {
 
     private PatchGate() {}
 
-    static Behavior<Request> serve(Catalog catalog, Function<Format, List<String>> membersWithout) {
-        return serve(() -> catalog.wasUpgradedWithin(WAY_BACK)
-                .thenCompose(recent -> recent
-                        ? CompletableFuture.completedStage(false)
-                        : Feature.PATCHES.require(catalog, membersWithout).thenApply(recorded -> true)));
+    static void start(NodeContext node, Catalog catalog, Function<Format, List<String>> membersWithout) {
+        Function<Feature, CompletionStage<Boolean>> now =
+                feature -> feature.require(catalog, membersWithout).thenApply(recorded -> true);
+        Function<Feature, CompletionStage<Boolean>> later =
+                feature -> catalog.wasUpgradedWithin(feature.format(), WAY_BACK)
+                        .thenCompose(recent -> recent ? CompletableFuture.completedStage(false) : now.apply(feature));
+        node.spawn(serve(KEY, () -> later.apply(Feature.PATCHES)), "patch-gate");
+        node.spawn(serve(CUTS, () -> later.apply(Feature.CUT_LINEAGES)), "cut-gate");
+        node.spawn(serve(URGENT_CUTS, () -> now.apply(Feature.CUT_LINEAGES)), "urgent-cut-gate");
     }
 
-    static Behavior<Request> serve(Supplier<CompletionStage<Boolean>> tryToOpen) {
+    static Behavior<Request> serve(ServiceKey<Request> key, Supplier<CompletionStage<Boolean>> tryToOpen) {
         return Behaviors.setup(context -> {
-            context.getSystem().receptionist().tell(Receptionist.register(KEY, context.getSelf()));
+            context.getSystem().receptionist().tell(Receptionist.register(key, context.getSelf()));
             return Behaviors.receiveMessage(request -> {
                 CompletionStage<Void> unused = tryToOpen
                         .get()
@@ -57,7 +67,7 @@ final class PatchGate {
     }
 
     static boolean closed(Throwable reason) {
-        LOG.debug("a snapshot is made without patches: {}", reason.toString());
+        LOG.debug("a newer format is not used yet: {}", reason.toString());
         return false;
     }
 }

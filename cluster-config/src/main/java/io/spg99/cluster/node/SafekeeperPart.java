@@ -39,6 +39,8 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
         String host = settings.member().host();
         Config config = Membership.config(settings.member());
         CommitFence fence = RecoveryWatch.newFence();
+        // The directory must be locked before the ActorSystem exists.
+        CompletableFuture<ActorSystem<?>> system = new CompletableFuture<>();
         SafekeeperSettings safekeeper = new SafekeeperSettings(
                 settings.id(),
                 settings.directory(),
@@ -49,9 +51,9 @@ record SafekeeperPart(SafekeeperNodeSettings settings, TlsIdentity identity) imp
                 connector(fence),
                 config.getBytes(SafekeeperSettings.MAX_WAL),
                 config.getBoolean(SafekeeperSettings.AT_ONCE),
-                settings.group());
-        // The directory must be locked before the ActorSystem exists.
-        CompletableFuture<ActorSystem<?>> system = new CompletableFuture<>();
+                settings.group(),
+                CutConsent.cuts(config, system::resultNow));
+
         Behavior<SafekeeperCommand> behavior = Safekeeper.create(
                 safekeeper,
                 () -> {},

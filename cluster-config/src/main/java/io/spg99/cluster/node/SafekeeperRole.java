@@ -4,6 +4,7 @@ import io.spg99.cluster.system.RecoveryWatch;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.nodes.safekeeper.Safekeeper;
 import io.spg99.nodes.safekeeper.SafekeeperSettings;
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.CommitFence;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -40,6 +41,7 @@ final class SafekeeperRole {
     void start() throws IOException {
         NodeSettings settings = node.settings();
         TlsIdentity identity = node.pki().internal(TlsIdentity.SAFEKEEPER);
+        LineageCuts cuts = CutConsent.cuts(node.config(), node::system);
         for (String name : settings.safekeepers()) {
             SafekeeperId id = new SafekeeperId(name);
             Path directory = settings.data().resolve("safekeepers").resolve(name);
@@ -54,7 +56,8 @@ final class SafekeeperRole {
                     PgReplicationConnection.behind(fence),
                     node.config().getBytes(SafekeeperSettings.MAX_WAL),
                     node.config().getBoolean(SafekeeperSettings.AT_ONCE),
-                    group());
+                    group(),
+                    cuts);
             catchingUp.add(id);
             node.spawn(
                     Safekeeper.create(

@@ -10,6 +10,7 @@ import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -31,13 +32,21 @@ record SafekeeperWal(TlsIdentity identity, ObjectStore objects) implements WalPr
         WalFetch fetch = new WalFetch(spec.base().timeline(), identity, name);
         try (WalSegmentFiles files =
                 WalSegmentFiles.forServer(pgWal, recovery.history(), spec.base().segmentSize())) {
-            new WalArchive(objects, spec.base().timeline(), spec.base().segmentSize())
-                    .fetch(fetch, recovery.sources(), recovery.history(), start, recovery.end(), files);
+            archive(spec).fetch(fetch, recovery.sources(), recovery.history(), start, recovery.end(), files);
         }
     }
 
     @Override
     public Following follow(GenerationSpec spec, Recovery recovery, Path pgWal) {
         return WalFollow.start(spec, recovery, pgWal, identity);
+    }
+
+    @Override
+    public WalHistory lineageFrom(GenerationSpec spec, Recovery recovery, Lsn start) throws IOException {
+        return archive(spec).lineage(recovery.history(), start, recovery.end());
+    }
+
+    private WalArchive archive(GenerationSpec spec) {
+        return new WalArchive(objects, spec.base().timeline(), spec.base().segmentSize());
     }
 }

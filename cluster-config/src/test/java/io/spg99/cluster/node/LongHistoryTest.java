@@ -1,8 +1,11 @@
 package io.spg99.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -12,6 +15,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.Slow;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -20,7 +24,7 @@ import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.Test;
 
-/** Each start of a database makes its history longer. */
+/** Beside a node of format 11, no lineage is cut, so each start of a database makes it longer. */
 @Slow
 class LongHistoryTest {
 
@@ -64,5 +68,23 @@ class LongHistoryTest {
         } finally {
             system.terminate();
         }
+    }
+
+    /** What format 11 has of a lineage. */
+    record OlderHistory(List<WalHistory.Term> terms) {
+        OlderHistory {
+            terms = List.copyOf(terms);
+        }
+    }
+
+    @Test
+    void anOlderNodeReadsAWholeLineage_butFailsOnACutOne() throws IOException {
+        ObjectMapper json = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        WalHistory whole = WalHistory.of(1, new Lsn(8)).append(2, new Lsn(16));
+        String cut = json.writeValueAsString(whole.fromGeneration(2));
+
+        assertEquals(json.writeValueAsString(new OlderHistory(whole.terms())), json.writeValueAsString(whole));
+        assertEquals(whole.fromGeneration(2), json.readValue(cut, WalHistory.class));
+        assertThrows(IOException.class, () -> json.readValue(cut, OlderHistory.class));
     }
 }

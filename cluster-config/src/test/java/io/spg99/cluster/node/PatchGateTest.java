@@ -30,7 +30,7 @@ class PatchGateTest {
         AtomicInteger questions = new AtomicInteger();
         AtomicReference<CompletionStage<Boolean>> answer =
                 new AtomicReference<>(CompletableFuture.completedStage(false));
-        kit.spawn(PatchGate.serve(() -> {
+        kit.spawn(PatchGate.serve(PatchGate.KEY, () -> {
             questions.incrementAndGet();
             return Objects.requireNonNull(answer.get());
         }));

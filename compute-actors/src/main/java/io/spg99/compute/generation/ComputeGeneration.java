@@ -15,6 +15,7 @@ import io.spg99.compute.generation.Shutdown.Cause;
 import io.spg99.compute.slot.SlotLimits;
 import io.spg99.storage.postgres.LogNames;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -154,7 +155,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         this.maintenance = new Maintenance(shared, server);
         this.standby = new Standby(shared);
         this.shutdown = new Shutdown(shared, server, standby, statements, slots);
-        this.startup = new Startup(shared, server);
+        this.startup = new Startup(
+                shared,
+                server,
+                LineageChunking.of(context.getSystem().settings().config()));
 
         // The Gateway's clock may be ahead of this node's.
         Instant now = startup.launchedAt();

@@ -18,6 +18,7 @@ import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -40,15 +41,29 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
 
     /** Lets a replica that has not started yet find the TLI of {@code lineage}. Blocks. */
     void announceHistory(GenerationSpec spec, Recovery lineage) throws IOException {
-        walDirectory(spec, lineage, lineage.end())
-                .announceHistory(PgControl.read(run.pgdata(spec)).timeline());
+        PgControl control = PgControl.read(run.pgdata(spec));
+        PgWalDirectory pgWal = walDirectory(spec, asWritten(run, spec, lineage), lineage.end());
+        WalHistory.Term newest = pgWal.history().upTo(lineage.end()).last();
+        // The snapshot of a restore is on TLI 1, however many generations the database has had.
+        if (newest.generation() > control.timeline()) {
+            control.writeWithMinimum(run.pgdata(spec), newest);
+        }
+        pgWal.announceHistory(newest.generation());
     }
 
     /** Gives a running replica, which has followed {@code known}, the WAL and the TLI of a later generation. Blocks. */
     void extendHistory(GenerationSpec spec, int known, Lsn received, Recovery later) throws IOException {
         // The segment in which a TLI begins gets a new name, so its file must be written from the beginning.
-        wal.fetch(spec, later, received.segmentStart(spec.base().segmentSize()), run.pgWal(spec));
-        walDirectory(spec, later, received).announceHistory(known);
+        Lsn start = received.segmentStart(spec.base().segmentSize());
+        Recovery whole = later.with(
+                wal.lineageFrom(spec, later, start).precededBy(PgWalDirectory.readHistory(run.pgWal(spec), known)));
+        wal.fetch(spec, whole, start, run.pgWal(spec));
+        walDirectory(spec, whole, received).announceHistory(known);
+    }
+
+    /** Returns {@code recovery} with the lineage that {@link #fetchWal} has given to PostgreSQL. Blocks. */
+    static Recovery asWritten(RunDirectory run, GenerationSpec spec, Recovery recovery) throws IOException {
+        return recovery.with(PgWalDirectory.readHistory(run.pgWal(spec), recovery.parent()));
     }
 
     /** Switches a replica to a newer snapshot, if it has replayed one, and writes its status file. Blocks. */
@@ -72,14 +87,17 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
     }
 
     /**
-     * Writes the WAL up to the end of {@code recovery}, then the files of the shutdown state. Blocks.
+     * Writes the WAL up to the end of {@code chosen}, then the files of the shutdown state. Blocks.
      *
      * @param dataFiles completes when {@link #writeDataFiles} has ended
      */
-    void fetchWal(GenerationSpec spec, Recovery recovery, Prefetch<Estate> shutdownState, Future<?> dataFiles)
+    void fetchWal(GenerationSpec spec, Recovery chosen, Prefetch<Estate> shutdownState, Future<?> dataFiles)
             throws IOException {
         Path pgdata = run.pgdata(spec);
         Lsn redo = PgControl.read(pgdata).redo();
+        // The snapshot is older than the Safekeepers' lineage if a newer one is damaged.
+        Recovery recovery = chosen.with(
+                wal.lineageFrom(spec, chosen, redo.segmentStart(spec.base().segmentSize())));
         if (redo.isAfter(recovery.end())) {
             throw new IOException(
                     "the data files are newer than the end of the WAL: redo=" + redo + " end=" + recovery.end());
@@ -96,7 +114,12 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
         }
         pgWal.writeHead(from);
         pgWal.prepare();
-        pgWal.writeHistories(spec.generation());
+        if (recovery.targetOf(spec) == recovery.parent()) {
+            pgWal.writeHistories(spec.generation());
+        } else {
+            pgWal.writeHistory();
+            pgWal.withTarget(recovery.targetOf(spec)).writeHistory();
+        }
         user.ownTree(pgWal.directory());
         Blocking.await(dataFiles);
         images.inherit(shutdownState.result(), pgdata);
@@ -111,7 +134,9 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
      * @throws IOException if the check fails; the server must not be used then
      */
     void verifyHistory(GenerationSpec spec, Recovery recovery) throws IOException {
-        walDirectory(spec, recovery, spec.base().start()).verifyHistory(spec.generation());
+        walDirectory(spec, recovery, spec.base().start())
+                .withTarget(recovery.targetOf(spec))
+                .verifyHistory(spec.generation());
     }
 
     Optional<WalHold> walHold(GenerationSpec spec) {
@@ -122,7 +147,9 @@ record GenerationFiles(RunDirectory run, StartFiles images, WalProvider wal, OsU
         return new SlotStore(writer, run.pgdata(spec), spec.base().segmentSize(), walHold(spec), limits);
     }
 
-    OlderWal olderWal(GenerationSpec spec, WriterAddress writer, Recovery recovery) {
+    /** PostgreSQL looks for all older segments under the first TLI of its history file. Blocks. */
+    OlderWal olderWal(GenerationSpec spec, WriterAddress writer, Recovery chosen) throws IOException {
+        Recovery recovery = asWritten(run, spec, chosen);
         return new OlderWal(
                 writer,
                 run.pgdata(spec),

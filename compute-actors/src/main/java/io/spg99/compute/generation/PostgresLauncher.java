@@ -67,7 +67,7 @@ record PostgresLauncher(
         if (guarded) {
             PostgresProcess server = launchHeld(spec);
             proceed(server, spec, port);
-            recover(server, recovery);
+            recover(server, spec, recovery);
             return server;
         }
         Map<String, String> parameters = parameters(spec, recovery, port);
@@ -138,9 +138,9 @@ record PostgresLauncher(
     }
 
     /** Lets a held server whose files are complete recover; the guard then promotes it. Does not block. */
-    void recover(PostgresProcess server, Recovery recovery) {
+    void recover(PostgresProcess server, GenerationSpec spec, Recovery recovery) {
         try {
-            server.recover(recoveryParameters(recovery));
+            server.recover(recoveryParameters(spec, recovery));
         } catch (IOException e) {
             ignoreEnded(server, e);
         }
@@ -154,7 +154,7 @@ record PostgresLauncher(
     /** The configuration parameters for {@link #launchUnheld}, in a new map to which the caller may add. */
     Map<String, String> parameters(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         Map<String, String> parameters = generationParameters(spec, port);
-        parameters.putAll(recoveryParameters(recovery));
+        parameters.putAll(recoveryParameters(spec, recovery));
         parameters.putAll(defaults(spec));
         return parameters;
     }
@@ -187,8 +187,8 @@ record PostgresLauncher(
         return parameters;
     }
 
-    private static Map<String, String> recoveryParameters(Recovery recovery) {
-        return Map.of("recovery_target_timeline", Integer.toString(recovery.parent()));
+    private static Map<String, String> recoveryParameters(GenerationSpec spec, Recovery recovery) {
+        return Map.of("recovery_target_timeline", Integer.toString(recovery.targetOf(spec)));
     }
 
     private static String groupName(GenerationSpec spec) {

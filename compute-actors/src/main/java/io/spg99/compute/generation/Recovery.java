@@ -22,4 +22,13 @@ public record Recovery(WalHistory history, Lsn end, List<WalSource> sources) {
     public int parent() {
         return history.last().generation();
     }
+
+    /** Returns the {@code recovery_target_timeline}. A standby's is the parent, whose WAL still grows. */
+    int targetOf(GenerationSpec spec) {
+        return spec.writer().isPresent() ? parent() : Math.max(parent(), spec.generation() - 1);
+    }
+
+    Recovery with(WalHistory lineage) {
+        return new Recovery(lineage, end, sources);
+    }
 }

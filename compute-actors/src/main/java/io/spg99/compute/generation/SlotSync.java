@@ -6,6 +6,8 @@ import io.spg99.compute.slot.SlotLimits;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.slot.SlotRequest;
 import io.spg99.compute.slot.SlotStore;
+import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.thread.IoSupplier;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -24,7 +26,7 @@ final class SlotSync {
     private Optional<SlotStore> store = Optional.empty();
 
     /** Present from then until a consumer has needed it. */
-    private Optional<OlderWal> olderWal = Optional.empty();
+    private Optional<IoSupplier<OlderWal>> olderWal = Optional.empty();
 
     /** Whether a request has come since the last round began. */
     private boolean storeAgain;
@@ -37,7 +39,8 @@ final class SlotSync {
     void start(Recovery recovery, SlotLimits limits) {
         GenerationFiles files = context.node().files();
         store = Optional.of(files.slotStore(context.spec(), server.address(), limits));
-        olderWal = Optional.of(files.olderWal(context.spec(), server.address(), recovery));
+        WriterAddress writer = server.address();
+        olderWal = Optional.of(() -> files.olderWal(context.spec(), writer, recovery));
         context.timers().startTimerWithFixedDelay(Timer.STORE_SLOTS, Timer.STORE_SLOTS, Duration.ZERO, INTERVAL);
     }
 
@@ -64,7 +67,8 @@ final class SlotSync {
 
     private void fetchWal() {
         if (olderWal.isPresent() && context.canStart(Step.FETCH_OLDER_WAL)) {
-            context.steps().run(Step.FETCH_OLDER_WAL, olderWal.get()::provide);
+            IoSupplier<OlderWal> older = olderWal.get();
+            context.steps().run(Step.FETCH_OLDER_WAL, () -> older.get().provide());
         }
     }
 

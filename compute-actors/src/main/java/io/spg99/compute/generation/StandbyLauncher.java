@@ -94,7 +94,8 @@ record StandbyLauncher(
 
     private void addEarlierGenerations(GenerationSpec spec, Recovery recovery) throws IOException {
         PgControl control = PgControl.read(run.pgdata(spec));
-        GenerationFiles.walDirectory(run, spec, recovery, control.redo()).addEarlierGenerations(control.timeline());
+        GenerationFiles.walDirectory(run, spec, GenerationFiles.asWritten(run, spec, recovery), control.redo())
+                .addEarlierGenerations(control.timeline());
     }
 
     /** The position in a log line that reports the end of the WAL; empty for any other line. */

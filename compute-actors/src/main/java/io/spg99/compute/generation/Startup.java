@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.compute.image.Estate;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.storage.postgres.PostgresProcess;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.WriterAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,16 +23,11 @@ final class Startup {
     /** How many ports a start tries. Each was free just before, but another process can take it first. */
     private static final int PORT_ATTEMPTS = 5;
 
-    /**
-     * One generation in this many begins a new WAL segment. Every Safekeeper has a file for each generation's part of
-     * a segment, and can remove those files only with the whole segment.
-     */
-    private static final int GENERATIONS_PER_SEGMENT = 500;
-
     private final GenerationContext context;
     private final GenerationSpec spec;
     private final ComputeNode node;
     private final GenerationServer server;
+    private final LineageChunking chunking;
     private final Map<String, Duration> phases = new LinkedHashMap<>();
 
     /** Where the generation begins; present once the owner has said so. A takeover replaces it. */
@@ -51,7 +47,8 @@ final class Startup {
     /** When recovery or the takeover began; before that, when the actor was created. */
     private Instant launchedAt;
 
-    Startup(GenerationContext context, GenerationServer server) {
+    Startup(GenerationContext context, GenerationServer server, LineageChunking chunking) {
+        this.chunking = chunking;
         this.context = context;
         this.spec = context.spec();
         this.node = context.node();
@@ -195,7 +192,11 @@ final class Startup {
     }
 
     private boolean beginsSegment() {
-        return spec.generation() % GENERATIONS_PER_SEGMENT == 0;
+        return chunking.isSegmentDue(
+                recovery()
+                        .history()
+                        .from(recovery().end().segmentStart(spec.base().segmentSize())),
+                spec.generation());
     }
 
     private void attemptLaunch() {
@@ -203,7 +204,7 @@ final class Startup {
         Recovery target = recovery();
         Optional<PostgresProcess> held = server.process();
         if (held.isPresent()) {
-            node.launcher().recover(held.get(), target);
+            node.launcher().recover(held.get(), spec, target);
             notifyWhenReady(held.get());
             return;
         }

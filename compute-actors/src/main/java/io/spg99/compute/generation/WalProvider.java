@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.snapshot.WalHold;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,6 +19,11 @@ public interface WalProvider {
      * the end in the last one, does not matter. Blocks; is interrupted when the generation is stopped.
      */
     void fetch(GenerationSpec spec, Recovery recovery, Lsn start, Path pgWal) throws IOException;
+
+    /** Returns the lineage of {@code recovery}, with the terms from {@code start} on if it lacks them. Blocks. */
+    default WalHistory lineageFrom(GenerationSpec spec, Recovery recovery, Lsn start) throws IOException {
+        return recovery.history();
+    }
 
     /** Keeps WAL for the timeline's slots. It is empty if this provider never deletes WAL. */
     default Optional<WalHold> slotHold(GenerationSpec spec) {

@@ -32,6 +32,8 @@ public record Feature(String name, Format format) {
     public static final Feature JOBS = new Feature("scheduled jobs", Format.V11);
     public static final Feature CHOSEN_BUILD = new Feature("the choice of a new database's build", Format.V11);
 
+    public static final Feature CUT_LINEAGES = new Feature("cut lineages", Format.V12);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

@@ -36,9 +36,6 @@ final class Migrations {
 
     static final int NEWEST = Format.V12.catalogVersion();
 
-    /** Patches wait after the upgrade to this version. A later upgrade must not make them wait again. */
-    private static final int WITH_PATCHES = Feature.PATCHES.format().catalogVersion();
-
     /** Key of the advisory lock under which one node migrates while the others wait: "spg99cat" in ASCII. */
     private static final long LOCK = 0x7370673939636174L;
 
@@ -94,7 +91,10 @@ final class Migrations {
                     statement.execute(script("first-databases.sql"));
                     statement.execute(script("unshared-owners.sql"));
                     statement.execute(script("jobs.sql"));
-                    statement.execute(script("upgrades.sql").formatted(WITH_PATCHES, version > 0));
+                    // Each of these waits after its own upgrade, and a later upgrade must not make it wait again.
+                    for (Format format : List.of(Format.V9, Format.V12)) {
+                        statement.execute(script("upgrades.sql").formatted(format.catalogVersion(), version > 0));
+                    }
                 }
             } finally {
                 statement.execute("SELECT pg_advisory_unlock(" + LOCK + ")");
@@ -110,13 +110,13 @@ final class Migrations {
                 format.catalogVersion());
     }
 
-    /** Returns whether this catalog was made by a release without patches, and upgraded less than that ago. */
-    static boolean wasUpgradedWithin(Connection connection, Duration time) throws SQLException {
+    /** Returns whether this catalog was made by a release without that format, and upgraded less than that ago. */
+    static boolean wasUpgradedWithin(Connection connection, Format format, Duration time) throws SQLException {
         return one(
                 connection,
                 "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > now() - ? * interval '1 s')",
                 row -> row.getBoolean(1),
-                WITH_PATCHES,
+                format.catalogVersion(),
                 time.toSeconds());
     }
 

@@ -1,4 +1,4 @@
--- Run at every start, with the version that has introduced patches, and whether the catalog existed before. An older
+-- Run at every start, with each version whose first use waits, and whether the catalog existed before. An older
 -- program ignores the table.
 
 -- When a program that knows this version first opened the catalog; null if that program has made it.

@@ -800,18 +800,24 @@ class CatalogTest {
         Duration week = Duration.ofDays(7);
         catalog.close();
         catalog = open();
-        assertFalse(get(catalog.wasUpgradedWithin(week)), "this release has made it");
+        assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)), "this release has made it");
         try (Connection connection = DriverManager.getConnection(url, "postgres", "");
                 Statement statement = connection.createStatement()) {
             statement.execute("DROP TABLE catalog.upgrade");
             catalog.close();
             catalog = open();
-            assertTrue(get(catalog.wasUpgradedWithin(week)));
+            assertTrue(get(catalog.wasUpgradedWithin(Format.V9, week)));
 
             statement.execute("UPDATE catalog.upgrade SET at = at - interval '169 hours'");
             catalog.close();
             catalog = open();
-            assertFalse(get(catalog.wasUpgradedWithin(week)));
+            assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)));
+
+            statement.execute("DELETE FROM catalog.upgrade WHERE version = 18");
+            catalog.close();
+            catalog = open();
+            assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
+            assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)), "each format has its own time");
         }
     }
 

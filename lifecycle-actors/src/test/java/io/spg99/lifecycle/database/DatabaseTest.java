@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -448,6 +449,31 @@ class DatabaseTest {
                 .startsWith("not ready in time"));
         world.timePassesUntilItActs(Duration.ofMillis(100));
         world.boot(3);
+    }
+
+    @Test
+    void givenTooManyStartsWithoutASnapshot_thenNoWriterStartsUntilThePageserverHasMadeOne() {
+        world.create();
+        world.demand();
+        WalHistory lineage = new WalHistory(IntStream.rangeClosed(1, WalHistory.MAX_TERMS_WITHOUT_SNAPSHOT)
+                .mapToObj(generation ->
+                        new WalHistory.Term(generation, Samples.BASE.end().plus(generation)))
+                .toList());
+        Lsn end = lineage.last().begin().plus(1);
+
+        world.expectPrepare(2).replyTo().tell(new QuorumReply.Prepared(2, lineage, end, List.of()));
+
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        PageserverCommand.Advance advance = world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+        advance.replyTo().tell(new PageserverReply.Snapshot(advance.timeline(), end, end, 1));
+        world.quorum.expectMessageClass(QuorumCommand.Horizon.class);
+        world.ended(2, "killed");
+        world.expectRelease(2);
+        assertTrue(world.expectWritten(DatabaseEvent.GenerationFailed.class)
+                .reason()
+                .contains("10000 times since its last snapshot"));
+        world.timePassesUntilItActs(Duration.ofMillis(100));
+        world.prepared(world.expectPrepare(3), lineage, end);
     }
 
     @Test

@@ -474,9 +474,11 @@ final class World {
     }
 
     void prepared(QuorumCommand.Prepare prepare) {
-        prepare.replyTo()
-                .tell(new QuorumReply.Prepared(
-                        prepare.generation(), WalHistory.of(1, Samples.BASE.start()), Samples.BASE.end(), List.of()));
+        prepared(prepare, WalHistory.of(1, Samples.BASE.start()), Samples.BASE.end());
+    }
+
+    void prepared(QuorumCommand.Prepare prepare, WalHistory lineage, Lsn end) {
+        prepare.replyTo().tell(new QuorumReply.Prepared(prepare.generation(), lineage, end, List.of()));
         await("generation " + prepare.generation() + " recovers")
                 .until(() -> recovering.contains(prepare.generation()));
     }

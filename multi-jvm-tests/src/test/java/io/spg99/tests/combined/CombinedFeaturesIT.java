@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
+import io.spg99.tests.FirstColumn;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -104,12 +105,38 @@ class CombinedFeaturesIT {
 
     @Test
     @Order(2)
+    void givenACutLineage_thenASlotAReplicaAndTheEarlierMomentsHaveTheRightRows() throws Exception {
+        try (Tenant tenant = new Tenant(platform.dev(), "aged")) {
+            Scenario scenario = new Scenario(tenant, Seed.get());
+            Model database = scenario.root;
+            scenario.take(Step.CONSUME_SLOT);
+            String lsn = FirstColumn.text(tenant.session(database), "SELECT pg_current_wal_lsn()");
+            List<Model.Moment> moments = Stream.of(lsn, scenario.createRestorePoint(database))
+                    .map(at -> new Model.Moment(at, database.contents.copy()))
+                    .toList();
+
+            ServerSteps.wakeUntilCut(scenario, database, platform.objects());
+
+            SlotSteps.readAll(tenant, database);
+            scenario.take(Step.READ_REPLICA);
+            for (Model.Moment moment : moments) {
+                TimelineSteps.restore(scenario, database, moment);
+                Rules.check(tenant, database);
+                SqlSteps.write(scenario, database);
+            }
+        }
+        assertEquals(List.of(), log.unexpected());
+    }
+
+    @Test
+    @Order(3)
     void givenAJobAndALibrary_whenThePlatformIsRecovered_thenTheJobRunsOnlyWhenTurnedOn() throws Exception {
         try (Tenant tenant = new Tenant(platform.dev(), "recovered")) {
             Scenario scenario = new Scenario(tenant, Seed.get());
             if (scenario.root.group != 1) {
                 scenario.take(Step.MOVE);
             }
+            ServerSteps.wakeUntilCut(scenario, scenario.root, platform.objects());
             scenario.take(Step.PRELOAD);
             scenario.take(Step.SCHEDULE_JOB);
             CopySteps.recover(scenario, platform);

@@ -97,7 +97,7 @@ final class Scenario {
         database.history.add(new Model.Moment(at, database.contents.copy()));
     }
 
-    private String createRestorePoint(Model database) {
+    String createRestorePoint(Model database) {
         String name = unique("point");
         Tenant.accepted(tenant.post(database, "restore-points", Map.of("name", name)));
         awaitRestorePoints(database);

@@ -2,7 +2,10 @@ package io.spg99.tests.combined;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.tests.FirstColumn;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -23,6 +26,23 @@ final class ServerSteps {
         scenario.tenant.api().stop(scenario.tenant.name, database.name);
         database.isAsleep = true;
         return "stopped";
+    }
+
+    /** Writes and sleeps until the archive's history file lacks the present generation. */
+    static void wakeUntilCut(Scenario scenario, Model database, Path objects) throws SQLException {
+        Tenant tenant = scenario.tenant;
+        long present = FirstColumn.number(tenant.session(database), GENERATION);
+        Path wal = objects.resolve(
+                "timelines/" + tenant.view(database.name).path("timeline_id").asText() + "/wal");
+        Tenant.await("a cut of the lineage")
+                .ignoreException(NoSuchFileException.class)
+                .until(() -> {
+                    SqlSteps.write(scenario, database, Contents.MAIN_TABLE);
+                    int last = (int) FirstColumn.number(tenant.session(database), GENERATION);
+                    tenant.api().stop(tenant.name, database.name);
+                    tenant.awaitView(database, view -> view.path("snapshot_lsn").equals(view.path("wal_lsn")));
+                    return PgWalDirectory.readHistory(wal, last).first().generation() > present;
+                });
     }
 
     static String scale(Scenario scenario, Model database) {

@@ -25,7 +25,12 @@ final class TimelineSteps {
         for (Model.Moment unmasked : database.unmaskedHistory) {
             Outcomes.assertRefused(tenant, database, "restore", Map.of("at", unmasked.at()));
         }
-        Model.Moment moment = database.runsJob() ? database.history.getLast() : scenario.oneOf(database.history);
+        return restore(
+                scenario, database, database.runsJob() ? database.history.getLast() : scenario.oneOf(database.history));
+    }
+
+    static String restore(Scenario scenario, Model database, Model.Moment moment) {
+        Tenant tenant = scenario.tenant;
         Instant requested = Instant.now();
         String losses = Outcomes.awaitSuccess(
                 tenant, database, Tenant.accepted(tenant.post(database, "restore", Map.of("at", moment.at()))));

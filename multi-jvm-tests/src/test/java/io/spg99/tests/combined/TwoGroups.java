@@ -32,6 +32,7 @@ final class TwoGroups implements AutoCloseable {
             pekko.cluster.failure-detector { heartbeat-interval = 2s, acceptable-heartbeat-pause = 1m }
             spg99.lifecycle.handoff { cooldown = 1s, retry-max = 2s }
             spg99.gateway.login-backoff.free-failures = 1000000
+            spg99.lineage.chunk = 2
             """;
 
     private final Path directory = DevProcess.temporaryDirectory();
@@ -84,6 +85,10 @@ final class TwoGroups implements AutoCloseable {
 
     DevProcess dev() {
         return Objects.requireNonNull(dev, "dev");
+    }
+
+    Path objects() {
+        return data.resolve("objects");
     }
 
     List<Path> logs() {

@@ -251,7 +251,12 @@ final class DatabaseCheck {
         WalArchive.End wal = ArchiveEnd.pastGaps(archive, timeline, snapshots, archive.end(timeline), names);
         workspace.requireImage(base.image());
         Lsn replayFrom = requireStart(snapshots, timeline, wal.end());
-        archive.read(timeline, wal.history(), replayFrom, wal.end(), (at, bytes) -> {});
+        archive.read(
+                timeline,
+                archive.lineage(wal.history(), replayFrom, wal.end()),
+                replayFrom,
+                wal.end(),
+                (at, bytes) -> {});
         Commits commits = new CommitReader(bucket).read(timeline, Instant.now(), Optional.empty(), 1);
         if (replay) {
             try (Workspace.Rehearsal rehearsal = workspace.rehearse()) {

@@ -1,6 +1,7 @@
 package io.spg99.storage.postgres;
 
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -41,6 +42,8 @@ public final class PgControl {
     private static final int OLDEST_XID = 84;
     private static final int CHECKPOINT_TIME = 104;
     private static final int CHECKPOINT_LENGTH = 88;
+    private static final int MIN_RECOVERY_POINT = 136;
+    private static final int MIN_RECOVERY_TIMELINE = 144;
 
     /** From wal_level to track_commit_timestamp: the settings that a hot standby compares with its own. */
     private static final int LIMITS = 172;
@@ -239,6 +242,21 @@ public final class PgControl {
         nonce.update(bytes.slice(SYSTEM_IDENTIFIER, Long.BYTES));
         new PgControl(major, copyTo(new byte[FILE_SIZE]).putLong(TIME, bytes.getLong(CHECKPOINT_TIME)))
                 .writeAs(pgdata, systemIdentifier(), nonce.digest());
+    }
+
+    /**
+     * Writes this content for a standby that must reach a later TLI before it is consistent. PostgreSQL then searches
+     * for the latest TLI from that one on, instead of trying each number after the checkpoint's.
+     */
+    public void writeWithMinimum(Path pgdata, WalHistory.Term term) throws IOException {
+        byte[] content = new byte[FILE_SIZE];
+        ByteBuffer changed = copyTo(content);
+        if (bytes.getInt(MIN_RECOVERY_TIMELINE) < term.generation()) {
+            changed.putLong(MIN_RECOVERY_POINT, term.begin().value() + 1)
+                    .putInt(MIN_RECOVERY_TIMELINE, term.generation());
+        }
+        changed.putInt(crcOffset(), crc(changed));
+        Files.write(file(pgdata), content, StandardOpenOption.WRITE);
     }
 
     /** Returns the bytes that {@link #writeAs} writes. */

@@ -4,12 +4,15 @@ import io.spg99.storage.file.FileTree;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 
@@ -28,6 +31,9 @@ public record PgWalDirectory(
 
     /** Every file system allows this many names for one file. */
     private static final int MOST_LINKS = 1000;
+
+    /** A history file has about 35 bytes for each generation. The server may have replaced it by anything. */
+    private static final int LONGEST_HISTORY = 64 << 20;
 
     private int parent() {
         return history.last().generation();
@@ -130,12 +136,53 @@ public record PgWalDirectory(
         }
     }
 
-    /** Writes the history file of the last generation of the lineage, which tells all of it. */
+    /**
+     * Writes the history file of the last generation. It has only the terms from {@code start} on, because PostgreSQL's
+     * time to read it grows with the square of its length.
+     */
     public void writeHistory() throws IOException {
-        String content = WalFiles.history(history);
+        String content = WalFiles.history(history.from(start));
         if (!content.isEmpty()) {
             Files.writeString(directory.resolve(WalFiles.historyName(parent())), content, StandardCharsets.US_ASCII);
         }
+    }
+
+    /** Returns the lineage that PostgreSQL has got for a generation. It decides the names of all segment files. */
+    public static WalHistory readHistory(Path directory, int generation) throws IOException {
+        WalHistory alone = WalHistory.of(generation, Lsn.ZERO);
+        if (!alone.isCut()) {
+            return alone;
+        }
+        Path file = directory.resolve(WalFiles.historyName(generation));
+        try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+            String content = new String(in.readNBytes(LONGEST_HISTORY), StandardCharsets.US_ASCII);
+            return WalFiles.parseHistory(content, Lsn.ZERO, generation);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("a history file is damaged: file=" + file.getFileName(), e);
+        }
+    }
+
+    /** Renames the segment files, which have the names of another cut of the same lineage. */
+    public void renameSegments(WalHistory present) throws IOException {
+        for (Lsn at = start; at.isBefore(end); at = at.plus(segmentSize)) {
+            Path file = with(present).file(at);
+            if (!file.equals(file(at))) {
+                Files.move(file, file(at), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+
+    private PgWalDirectory with(WalHistory lineage) {
+        return new PgWalDirectory(directory, systemIdentifier, segmentSize, lineage, start, end);
+    }
+
+    /**
+     * Returns this directory as if generation {@code target} had begun at the end, unless that is the parent. PostgreSQL
+     * takes the number after its recovery target for its TLI. So one more history file is enough, however many numbers
+     * were skipped. The WAL never names that target.
+     */
+    public PgWalDirectory withTarget(int target) {
+        return target == parent() ? this : with(history.append(target, end));
     }
 
     /**
@@ -193,7 +240,7 @@ public record PgWalDirectory(
     }
 
     private void writeEmptyHistories(int after, int generation) throws IOException {
-        // The first writer after a restore may skip thousands of numbers, and a link is much cheaper than a file.
+        // A link is much cheaper than a file.
         for (int first = after + 1; first < generation; first += MOST_LINKS) {
             Path empty = FileTree.writeReadable(historyFile(first), new byte[0]);
             for (int skipped = first + 1; skipped < Math.min(generation, first + MOST_LINKS); skipped++) {

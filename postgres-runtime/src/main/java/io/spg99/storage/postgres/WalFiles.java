@@ -35,6 +35,9 @@ public final class WalFiles {
     private static final int SEGMENT_SIZE_OFFSET = 32;
     private static final int PAGE_SIZE_OFFSET = 36;
 
+    /** The first line of a cut lineage, before an LSN. PostgreSQL skips it, and a program of format 11 refuses it. */
+    private static final String CUT_AT = "# begins at ";
+
     private WalFiles() {}
 
     /** Header of a segment's first page. */
@@ -76,7 +79,7 @@ public final class WalFiles {
 
     /** Content of the history file of a lineage's last generation; empty if that has no parent. */
     public static String history(WalHistory lineage) {
-        StringBuilder content = new StringBuilder();
+        StringBuilder content = new StringBuilder(lineage.isCut() ? CUT_AT + lineage.begin() + "\n" : "");
         for (int i = 1; i < lineage.terms().size(); i++) {
             content.append(lineage.terms().get(i - 1).generation())
                     .append('\t')
@@ -89,7 +92,7 @@ public final class WalFiles {
     /**
      * Reads what {@link #history} wrote.
      *
-     * @param begin where the first generation begins, which the file does not say
+     * @param begin where the first generation begins, which only the file of a cut lineage says
      * @param generation the last one, which only the file's name says
      * @throws IllegalArgumentException if the text has another form
      */
@@ -100,6 +103,10 @@ public final class WalFiles {
         List<WalHistory.Term> terms = new ArrayList<>();
         Lsn next = begin;
         for (String line : content.lines().toList()) {
+            if (terms.isEmpty() && line.startsWith(CUT_AT)) {
+                next = Lsn.parse(line.substring(CUT_AT.length()));
+                continue;
+            }
             String[] fields = line.split("\t", -1);
             if (fields.length != 3) {
                 throw new IllegalArgumentException("not a line of a history file: number=" + (terms.size() + 1));

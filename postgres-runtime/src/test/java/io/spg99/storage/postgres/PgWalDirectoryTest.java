@@ -41,6 +41,19 @@ class PgWalDirectoryTest {
         assertEquals("", Files.readString(directory.resolve(WalFiles.historyName(4))));
     }
 
+    @Test
+    void givenGenerationsBeforeTheFirstSegment_thenPostgresGetsNoLineForThem(@TempDir Path directory)
+            throws IOException {
+        WalHistory history = WalHistory.of(1, at(0, 0))
+                .append(2, at(1, 8))
+                .append(3, at(4, 8))
+                .append(9, at(5, 8));
+
+        new PgWalDirectory(directory, 1, SEGMENT, history, at(5, 0), at(6, 0)).writeHistory();
+
+        assertEquals(history.fromGeneration(3), PgWalDirectory.readHistory(directory, 9));
+    }
+
     private static Lsn at(long segment, int offset) {
         return new Lsn(segment * SEGMENT + offset);
     }

@@ -1,8 +1,10 @@
 package io.spg99.storage.wal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.spg99.storage.postgres.WalFiles;
 import io.spg99.testing.rules.Seed;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,6 +77,27 @@ class WalHistoryTest {
         }
         assertEquals(new Lsn(expected), mine.commonEnd(a.end(), theirs, b.end()));
         assertEquals(new Lsn(expected), theirs.commonEnd(b.end(), mine, a.end()));
+    }
+
+    @Property(seed = Seed.FIXED)
+    void aCutChangesNoAnswerAfterIt(@ForAll("wals") Wal a, @ForAll("wals") Wal b) {
+        WalHistory mine = a.history().upTo(a.end());
+        WalHistory theirs = b.history().upTo(b.end());
+        Lsn common = mine.commonEnd(a.end(), theirs, b.end());
+        for (Lsn at = BEGIN; !at.isAfter(common); at = at.plus(1)) {
+            WalHistory cut = mine.from(at);
+            assertEquals(common, cut.commonEnd(a.end(), theirs, b.end()));
+            assertEquals(common, theirs.from(common).commonEnd(b.end(), cut, a.end()));
+            assertEquals(mine.generationAt(at), cut.generationAt(at));
+            assertEquals(mine.termEnd(at, a.end()), cut.termEnd(at, a.end()));
+            if (cut.isCut()) {
+                assertEquals(
+                        cut,
+                        WalFiles.parseHistory(
+                                WalFiles.history(cut), Lsn.ZERO, cut.last().generation()));
+            }
+        }
+        assertSame(mine, mine.upTo(a.end()), "each commit asks, so nothing may be copied");
     }
 
     /** The terms that begin at or before a byte. */

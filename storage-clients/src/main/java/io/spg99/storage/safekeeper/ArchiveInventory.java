@@ -73,7 +73,7 @@ public final class ArchiveInventory {
      * @throws DamagedWalException if it has another form
      */
     public WalHistory lineage() throws IOException {
-        WalHistory lineage = objects.readHistory(base, listing.newestGeneration());
+        WalHistory lineage = objects.readHistory(base.start(), listing.newestGeneration());
         if (listing.newestGeneration() != TimelineBase.CREATION) {
             byte[] expected = encode(lineage);
             try (InputStream in = objects.store().open(lineageKey())) {
@@ -89,7 +89,8 @@ public final class ArchiveInventory {
     /** A file that has lost its last lines still has the right form. */
     private boolean lacksGeneration(WalHistory lineage) {
         return listing.keptWal()
-                .anyMatch(wal -> lineage.terms().stream().noneMatch(term -> term.generation() == wal.generation()));
+                .filter(wal -> !lineage.lacks(wal.to().plus(-1)))
+                .anyMatch(wal -> lineage.upToGeneration(wal.generation()).last().generation() != wal.generation());
     }
 
     private static byte[] encode(WalHistory lineage) {
@@ -98,9 +99,7 @@ public final class ArchiveInventory {
 
     /** Returns the content of {@link #lineageKey}, if {@code known} reaches that far. */
     public Optional<byte[]> encodeLineage(WalHistory known) {
-        WalHistory part = new WalHistory(known.terms().stream()
-                .filter(term -> term.generation() <= listing.newestGeneration())
-                .toList());
+        WalHistory part = known.upToGeneration(listing.newestGeneration());
         return part.last().generation() == listing.newestGeneration() ? Optional.of(encode(part)) : Optional.empty();
     }
 
@@ -110,7 +109,7 @@ public final class ArchiveInventory {
      */
     public List<Entry> missing(Lsn end) throws IOException {
         // The lost object may have been the only one of the last generation.
-        WalHistory stored = objects.readHistory(base, listing.newestGeneration());
+        WalHistory stored = objects.readHistory(base.start(), listing.newestGeneration());
         WalHistory lineage = listing.withoutUnusedGenerations(stored);
         Lsn limit = listing.tails().stream().map(ArchivedWal::from).reduce(end, Lsn::max);
         List<Entry> missing = new ArrayList<>();
@@ -122,19 +121,32 @@ public final class ArchiveInventory {
         return missing;
     }
 
-    private Entry gapAt(WalHistory lineage, Lsn at, Lsn limit) {
+    private Entry gapAt(WalHistory lineage, Lsn at, Lsn limit) throws IOException {
         Lsn start = at.segmentStart(layout.segmentSize());
         Lsn segmentEnd = start.plus(layout.segmentSize());
         Lsn to = listing.tails().stream()
                 .map(ArchivedWal::from)
                 .filter(at::isBefore)
                 .reduce(Lsn.min(limit, segmentEnd), Lsn::min);
-        WalHistory written = lineage.upTo(to);
+        WalHistory written = withTermAt(lineage, to.plus(-1)).upTo(to);
         // The first tail of a timeline also has the base's WAL.
         return entry(
                 to.equals(segmentEnd)
                         ? layout.segment(written, at.segment(layout.segmentSize()), true)
                         : layout.tail(written.last().generation(), at.equals(base.end()) ? start : at, to));
+    }
+
+    /** A gap must be reported also if the name of its object is lost with a chunk. */
+    private WalHistory withTermAt(WalHistory lineage, Lsn position) throws IOException {
+        try {
+            return chunks().complete(lineage, position, position);
+        } catch (MissingWalException | DamagedWalException e) {
+            return lineage;
+        }
+    }
+
+    public LineageChunks chunks() {
+        return new LineageChunks(objects);
     }
 
     /** Returns the content of an object, made from the WAL that the supplier has. */

@@ -27,6 +27,10 @@ record ArchiveLayout(TimelineId timeline, int segmentSize) {
         return "timelines/" + timeline + "/tail/";
     }
 
+    String lineagePrefix() {
+        return "timelines/" + timeline + "/lineage/";
+    }
+
     String beginPrefix() {
         return "timelines/" + timeline + "/wal-begin/";
     }
@@ -84,7 +88,7 @@ record ArchiveLayout(TimelineId timeline, int segmentSize) {
         return Optional.of(form.matcher(key.substring(prefix.length()))).filter(Matcher::matches);
     }
 
-    private static Lsn lsn(String hex) {
+    static Lsn lsn(String hex) {
         return new Lsn(Long.parseUnsignedLong(hex, 16));
     }
 }

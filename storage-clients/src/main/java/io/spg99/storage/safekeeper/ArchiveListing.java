@@ -84,9 +84,7 @@ final class ArchiveListing {
      */
     WalHistory withoutUnusedGenerations(WalHistory history) {
         int newest = keptWal().mapToInt(ArchivedWal::generation).max().orElse(Integer.MAX_VALUE);
-        return new WalHistory(history.terms().stream()
-                .filter(term -> term.generation() <= newest)
-                .toList());
+        return history.upToGeneration(newest);
     }
 
     /** Of the objects that have the byte at {@code position}, returns the one that reaches furthest. */
@@ -94,6 +92,7 @@ final class ArchiveListing {
         return inSegmentOf(position).stream()
                 .filter(wal -> !wal.from().isAfter(position) && position.isBefore(wal.endAlong(history)))
                 .max(Comparator.comparing((ArchivedWal wal) -> wal.endAlong(history))
+                        .thenComparingInt(ArchivedWal::generation)
                         .thenComparing(ArchivedWal::kind, Comparator.reverseOrder()));
     }
 

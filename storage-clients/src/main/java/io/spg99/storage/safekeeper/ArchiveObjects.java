@@ -79,6 +79,9 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
 
     /** A key that sorts shortly before those of the segment of {@code position} and of all later ones. */
     String keyBefore(WalHistory history, Lsn position) {
+        if (history.lacks(position)) {
+            return layout.walPrefix();
+        }
         String key = layout.rawKey(history.upTo(position), position.segment(layout.segmentSize()));
         return key.substring(0, key.length() - 1);
     }
@@ -103,7 +106,7 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
         return content.toByteArray();
     }
 
-    private static OutputStream compress(OutputStream to) throws IOException {
+    static OutputStream compress(OutputStream to) throws IOException {
         return new ZstdOutputStreamNoFinalizer(to, RecyclingBufferPool.INSTANCE, LEVEL).setChecksum(true);
     }
 
@@ -145,15 +148,19 @@ record ArchiveObjects(ObjectStore store, ArchiveLayout layout, int parallelism) 
         return store.putIfAbsent(layout.historyKey(history.last().generation()), content) ? content.length : 0;
     }
 
-    /** Returns the lineage up to {@code generation}. */
-    WalHistory readHistory(TimelineBase base, int generation) throws IOException {
+    /**
+     * Returns the lineage up to {@code generation}, which may be cut.
+     *
+     * @param start where the timeline begins
+     */
+    WalHistory readHistory(Lsn start, int generation) throws IOException {
         if (generation == TimelineBase.CREATION) {
-            return base.history();
+            return WalHistory.of(generation, start);
         }
         String key = layout.historyKey(generation);
         try (InputStream in = store.open(key)) {
             String content = new String(in.readAllBytes(), StandardCharsets.US_ASCII);
-            return WalFiles.parseHistory(content, base.start(), generation);
+            return WalFiles.parseHistory(content, start, generation);
         } catch (IllegalArgumentException e) {
             throw new DamagedWalException("an archived history file is damaged: object=" + key, e);
         }

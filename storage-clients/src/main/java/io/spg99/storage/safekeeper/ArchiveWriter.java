@@ -48,12 +48,16 @@ public final class ArchiveWriter {
     private final BooleanSupplier compress;
     private final Semaphore segmentUploads;
     private final Listener listener;
+    private final LineageChunking chunking;
 
-    /** Held during a call. It guards the two fields below. */
+    /** Held during a call. It guards the fields below. */
     private final Semaphore turn = new Semaphore(1, true);
 
     /** Null at first and after a failure. */
     private @Nullable Known known;
+
+    /** The chunks have all generations below this one. */
+    private int chunkedBefore = TimelineBase.CREATION;
 
     /** The sizes of the known tails that this writer has stored, by key. */
     private final Map<String, Long> tailSizes = new ConcurrentHashMap<>();
@@ -68,6 +72,17 @@ public final class ArchiveWriter {
             BooleanSupplier compress,
             Semaphore segmentUploads,
             Listener listener) {
+        this(archive, base, compress, segmentUploads, listener, LineageChunking.DEFAULT);
+    }
+
+    public ArchiveWriter(
+            WalArchive archive,
+            TimelineBase base,
+            BooleanSupplier compress,
+            Semaphore segmentUploads,
+            Listener listener,
+            LineageChunking chunking) {
+        this.chunking = chunking;
         this.objects = archive.objects();
         this.layout = objects.layout();
         this.base = base;
@@ -83,7 +98,8 @@ public final class ArchiveWriter {
      * @param end two Safekeepers have the WAL up to here, so every later generation continues it
      */
     public void store(WalHistory history, Lsn from, Lsn end, WalSupplier wal) throws IOException {
-        if (!end.isAfter(base.end())) {
+        // A lineage is cut only where the archive has all WAL.
+        if (!end.isAfter(base.end()) || !end.isAfter(history.begin())) {
             return;
         }
         // A generation without a byte before the end may still be left out of the lineage.
@@ -131,10 +147,16 @@ public final class ArchiveWriter {
         return replaceTails(listing, generation, archived, end, wal);
     }
 
-    /** Keeps only the last history file. It has all that the earlier ones had. */
+    /** Keeps only the last history file. The chunks have the terms that it lacks. */
     private void addHistory(ArchiveListing listing, WalHistory lineage) throws IOException {
         int generation = lineage.last().generation();
-        if (lineage.terms().size() > 1 && listing.histories().stream().allMatch(other -> other < generation)) {
+        if (generation > TimelineBase.CREATION && listing.histories().stream().allMatch(other -> other < generation)) {
+            int open =
+                    lineage.fromGeneration(chunking.startOf(generation)).first().generation();
+            if (open > chunkedBefore) {
+                listener.stored(0, new LineageChunks(objects).add(listing, lineage.upToGeneration(open)));
+                chunkedBefore = open;
+            }
             listener.stored(0, objects.putHistory(lineage));
             delete(listing.histories().stream().map(layout::historyKey).toList());
         }
@@ -155,7 +177,10 @@ public final class ArchiveWriter {
         Parallel.map(missing, objects.parallelism(), segment -> {
             acquire(segmentUploads);
             try {
-                return put(layout.segment(lineage, segment, compress.getAsBoolean()), wal);
+                // The name of a segment before the cut is not in the lineage. It is missing only if it was lost.
+                Lsn last = new Lsn((segment + 1) * layout.segmentSize() - 1);
+                WalHistory named = new LineageChunks(objects).complete(lineage, last, last);
+                return put(layout.segment(named, segment, compress.getAsBoolean()), wal);
             } finally {
                 segmentUploads.release();
             }

@@ -27,16 +27,17 @@ record ArchivedWal(String key, Kind kind, int generation, Lsn from, Lsn to) {
 
     /**
      * Where the part of this object ends that belongs to {@code history}. That is {@link #to}, unless a generation
-     * began before the end of the archive, which takes the loss of several Safekeepers.
+     * began before the end of the archive, which takes the loss of several Safekeepers. All generations before a
+     * cut count as part of it.
      */
     Lsn endAlong(WalHistory history) {
-        boolean inLineage = false;
-        for (WalHistory.Term term : history.terms()) {
-            if (term.generation() > generation) {
-                return inLineage ? Lsn.min(to, term.begin()) : from;
-            }
-            inLineage = term.generation() == generation;
+        int index = history.indexOf(generation);
+        if (index == history.terms().size()) {
+            return to;
         }
-        return to;
+        if (history.terms().get(index).generation() == generation) {
+            return history.endOf(index, to);
+        }
+        return index == 0 && history.isCut() ? Lsn.min(to, history.begin()) : from;
     }
 }

@@ -19,6 +19,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>{@code wal/} has complete segments, raw or compressed, and the newest history file, under PostgreSQL's names. A
  *       segment in which generations begin has the name of the last of them.
+ *   <li>{@code lineage/} has the {@linkplain LineageChunks terms} that a cut history file lacks.
  *   <li>{@code tail/} has the WAL of the segment that is not complete yet.
  *   <li>{@code wal-begin/} has an empty object whose name says up to where the WAL was deleted.
  * </ul>
@@ -36,7 +37,7 @@ public final class WalArchive {
     /**
      * Where the unbroken archived WAL ends.
      *
-     * @param history the lineage up to {@code end}
+     * @param history the lineage up to {@code end}; it may be cut, see {@link WalArchive#lineage}
      */
     public record End(WalHistory history, Lsn end) {}
 
@@ -55,6 +56,28 @@ public final class WalArchive {
 
     ArchiveObjects objects() {
         return objects;
+    }
+
+    public LineageChunks chunks() {
+        return new LineageChunks(objects);
+    }
+
+    /**
+     * Returns a lineage with all terms of the WAL {@code [from, to)}, which PostgreSQL needs to replay it. It makes no
+     * request if {@code known} has them.
+     *
+     * @param known a lineage of this timeline that reaches {@code to}
+     * @throws MissingWalException if the archive lacks those terms
+     */
+    public WalHistory lineage(WalHistory known, Lsn from, Lsn to) throws IOException {
+        return chunks().complete(known, from, to);
+    }
+
+    /** Keeps the terms of this archive's WAL, before a history file with {@code next} is copied into it. */
+    public void keepLineageBefore(WalHistory next) throws IOException {
+        if (next.isCut()) {
+            chunks().add(objects.list(), next.upTo(next.begin()));
+        }
     }
 
     /** What the keys of segments and history files begin with. */
@@ -111,7 +134,8 @@ public final class WalArchive {
     }
 
     private End end(ArchiveListing listing, TimelineBase base, Lsn from) throws IOException {
-        WalHistory history = listing.withoutUnusedGenerations(objects.readHistory(base, listing.newestGeneration()));
+        WalHistory history =
+                listing.withoutUnusedGenerations(objects.readHistory(base.start(), listing.newestGeneration()));
         Lsn end = listing.endFrom(history, Lsn.max(Lsn.max(base.end(), from), listing.deletedBefore()));
         return new End(history.upTo(end), end);
     }
@@ -119,10 +143,9 @@ public final class WalArchive {
     /** Returns the end of the stored WAL that follows a position without a gap, for a caller that has no base. */
     public Lsn endFrom(Lsn position) throws IOException {
         ArchiveListing listing = objects.list();
-        TimelineBase anyBase = new TimelineBase(layout.timeline(), 0, layout.segmentSize(), Lsn.ZERO, new byte[0]);
         return position.isBefore(listing.deletedBefore())
                 ? position
-                : listing.endFrom(objects.readHistory(anyBase, listing.newestGeneration()), position);
+                : listing.endFrom(objects.readHistory(Lsn.ZERO, listing.newestGeneration()), position);
     }
 
     /** A begin marker that has passed all listed WAL may be newer than the listed history file too. */
@@ -139,7 +162,7 @@ public final class WalArchive {
     /**
      * Reads {@code [from, to)} from object storage alone.
      *
-     * @param history the lineage at least up to {@code to}
+     * @param history the lineage at least up to {@code to}; it may be cut anywhere
      * @throws MissingWalException at a gap; the sink has got the WAL before it
      */
     public void read(TimelineBase base, WalHistory history, Lsn from, Lsn to, WalSink sink) throws IOException {
@@ -204,7 +227,7 @@ public final class WalArchive {
 
     /**
      * Deletes what a crash or a slow writer left: tails that another object covers, older history files and begin
-     * markers, and WAL before {@link #begin}.
+     * markers, and the WAL and the lineage before {@link #begin}.
      */
     public void removeSuperseded() throws IOException {
         deleteBefore(Lsn.ZERO);
@@ -223,6 +246,9 @@ public final class WalArchive {
         listing.begins().stream()
                 .filter(older -> older.isBefore(begin))
                 .forEach(older -> keys.add(layout.beginKey(older)));
+        if (begin.isAfter(Lsn.ZERO)) {
+            keys.addAll(chunks().keysBefore(begin));
+        }
         objects.delete(keys);
     }
 }

@@ -22,11 +22,12 @@ import java.util.stream.Stream;
 /**
  * The archived WAL that a seal replays.
  *
+ * @param history      has the terms of that WAL, and gives the files their names
  * @param cut          the end of its last record
  * @param latestCommit the time of its latest commit after the snapshot
  * @param isFinal      a commit after the requested time follows, so more WAL would not move the cut
  */
-record CutWal(Lsn cut, Optional<Instant> latestCommit, boolean isFinal) {
+record CutWal(WalHistory history, Lsn cut, Optional<Instant> latestCommit, boolean isFinal) {
 
     /** Ends the reading of the archive. */
     private static final class CutFound extends IOException {
@@ -61,9 +62,14 @@ record CutWal(Lsn cut, Optional<Instant> latestCommit, boolean isFinal) {
             int generation = history.generationOfSegment(next, segmentSize);
             Files.deleteIfExists(directory.resolve(WalFiles.segmentName(generation, next, segmentSize)));
         }
-        new PgWalDirectory(directory, source.systemIdentifier(), segmentSize, history, start.walStart(), cut)
-                .writeHead(from);
-        return new CutWal(cut, finder.latestCommit(), finder.laterCommit().isPresent());
+        // The cut is needed first, because a long history has many chunks after it.
+        WalHistory whole = archive.lineage(history, start.walStart(), cut);
+        PgWalDirectory fetched =
+                new PgWalDirectory(directory, source.systemIdentifier(), segmentSize, whole, start.walStart(), cut);
+        fetched.renameSegments(history);
+        fetched.writeHead(from);
+        return new CutWal(
+                whole, cut, finder.latestCommit(), finder.laterCommit().isPresent());
     }
 
     /** Returns the time of the latest commit before the cut, if it is known. */

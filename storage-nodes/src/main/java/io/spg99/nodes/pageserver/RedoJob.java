@@ -43,4 +43,8 @@ public record RedoJob(
     RedoJob with(boolean hasEnded) {
         return new RedoJob(base, image, history, end, sources, mayWait, hasEnded);
     }
+
+    RedoJob with(WalHistory lineage) {
+        return new RedoJob(base, image, lineage, end, sources, mayWait, ended);
+    }
 }

@@ -234,8 +234,10 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint and the snapshot need not wait. */
-    private Advanced advance(RedoJob job, SnapshotStore store, Optional<Manifest> newest) throws IOException {
+    private Advanced advance(RedoJob asked, SnapshotStore store, Optional<Manifest> newest) throws IOException {
         PhaseTimes times = new PhaseTimes();
+        Lsn start = newest.map(Manifest::walStart).orElse(asked.base().start());
+        RedoJob job = asked.with(archive(asked).lineage(asked.history(), start, asked.end()));
         Path image = images.files(job.image());
         if (newest.isEmpty()) {
             DataDirectory.requireBeginningWith(image, job.base());

@@ -70,7 +70,9 @@ public final class RelationNames {
         Path sockets = replayer.directories().makeSockets(timeline, Promotion.SOCKET, replayer.user());
         try (Replay replay = new Replay(replayer, new SnapshotReader(store, manifest, image), image)) {
             WalArchive archive = new WalArchive(objects, timeline, base.segmentSize());
-            WalHistory lineage = archive.end(base, manifest.end()).history().upTo(manifest.end());
+            WalHistory lineage = archive.lineage(
+                            archive.end(base, manifest.end()).history(), manifest.walStart(), manifest.end())
+                    .upTo(manifest.end());
             try (WalSegmentFiles wal = new WalSegmentFiles(fetched, lineage, base.segmentSize())) {
                 archive.read(base, lineage, manifest.walStart(), manifest.end(), wal);
             }

@@ -135,7 +135,7 @@ record SealReplay(
             times.ended("files");
             CutWal found = Blocking.await(fetching);
             Promoted promoted =
-                    promote(replay, name, replay.takeWal(fetched, wal.history(), found.cut()), preparation, upgrade);
+                    promote(replay, name, replay.takeWal(fetched, found.history(), found.cut()), preparation, upgrade);
             SealStatements.Kept kept = promoted.kept();
             Future<Long> loginBytes = Blocking.run(beside, () -> storeLogins(kept));
             long storedBefore = store.addedBytes();

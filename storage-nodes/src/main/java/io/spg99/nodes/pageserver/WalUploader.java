@@ -7,6 +7,9 @@ import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.replication.ReplicationException;
 import io.spg99.storage.safekeeper.ArchiveWriter;
+import io.spg99.storage.safekeeper.DamagedWalException;
+import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.storage.safekeeper.MissingWalException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -42,6 +45,7 @@ public final class WalUploader {
     private final ObjectStore objects;
     private final TlsIdentity identity;
     private final BooleanSupplier allNodesReadIt;
+    private final LineageChunking chunking;
     private final Semaphore segmentUploads = new Semaphore(SEGMENTS_AT_ONCE, true);
     private final Counter inputBytes;
     private final Counter storedBytes;
@@ -59,6 +63,16 @@ public final class WalUploader {
     /** An uploader that reports its metrics. */
     public WalUploader(
             ObjectStore objects, TlsIdentity identity, BooleanSupplier allNodesReadIt, MeterRegistry meters) {
+        this(objects, identity, allNodesReadIt, meters, LineageChunking.DEFAULT);
+    }
+
+    public WalUploader(
+            ObjectStore objects,
+            TlsIdentity identity,
+            BooleanSupplier allNodesReadIt,
+            MeterRegistry meters,
+            LineageChunking chunking) {
+        this.chunking = chunking;
         this.objects = objects;
         this.identity = identity;
         this.allNodesReadIt = allNodesReadIt;
@@ -89,7 +103,7 @@ public final class WalUploader {
         timeline(base).last = Optional.of(new Call(history, end, sources));
         try {
             archive(base, history, base.start(), end, wal);
-        } catch (ReplicationException e) {
+        } catch (ReplicationException | MissingWalException | DamagedWalException e) {
             // An object that was lost before the newest snapshot cannot be fetched again, and must not stop later WAL.
             Lsn needed = new SnapshotStore(objects, base.timeline())
                     .newest()
@@ -170,7 +184,7 @@ public final class WalUploader {
         private volatile Optional<Call> last = Optional.empty();
 
         Timeline(TimelineBase base) {
-            writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this);
+            writer = new ArchiveWriter(archiveOf(base), base, allNodesReadIt, segmentUploads, this, chunking);
         }
 
         @Override

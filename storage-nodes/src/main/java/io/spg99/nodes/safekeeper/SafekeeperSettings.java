@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper;
 
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.replication.PgReplicationConnection;
 import io.spg99.storage.replication.ReplicationConnection;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -30,7 +31,8 @@ public record SafekeeperSettings(
         ReplicationConnection.Connector connector,
         long maxWal,
         boolean atOnce,
-        SafekeeperGroup group) {
+        SafekeeperGroup group,
+        LineageCuts cuts) {
 
     /** Where {@code group} is in the configuration. */
     public static final String GROUP = "spg99.safekeeper.group";
@@ -40,6 +42,21 @@ public record SafekeeperSettings(
 
     /** Where {@code maxWal} is in the configuration. */
     public static final String MAX_WAL = "spg99.safekeeper.max-wal";
+
+    /** A Safekeeper that cuts no lineage. */
+    public SafekeeperSettings(
+            SafekeeperId id,
+            Path directory,
+            String bindHost,
+            int port,
+            String publicHost,
+            TlsIdentity identity,
+            ReplicationConnection.Connector connector,
+            long maxWal,
+            boolean atOnce,
+            SafekeeperGroup group) {
+        this(id, directory, bindHost, port, publicHost, identity, connector, maxWal, atOnce, group, LineageCuts.NEVER);
+    }
 
     /** A Safekeeper of the first group. */
     public SafekeeperSettings(

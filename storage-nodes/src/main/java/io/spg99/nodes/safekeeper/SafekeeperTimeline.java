@@ -80,7 +80,8 @@ final class SafekeeperTimeline extends AbstractBehavior<TimelineProtocol.Message
                 context.getSelf(),
                 timers,
                 context::getLog,
-                parts.settings().group());
+                parts.settings().group(),
+                parts.settings().cuts());
         timers.startTimerWithFixedDelay(
                 TimelineProtocol.CheckUse.INSTANCE,
                 context.getSystem().settings().config().getDuration(CLOSE_AFTER));

@@ -1,5 +1,6 @@
 package io.spg99.nodes.safekeeper;
 
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.nodes.safekeeper.log.LogFailedException;
 import io.spg99.nodes.safekeeper.log.SupersededException;
 import io.spg99.nodes.safekeeper.log.TimelineLog;
@@ -119,7 +120,40 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             ActorRef<Message> self,
             TimerScheduler<Message> timers,
             Supplier<Logger> log,
-            SafekeeperGroup group) {
+            SafekeeperGroup group,
+            LineageCuts cuts) {
+
+        /** The world of a Safekeeper that cuts no lineage. */
+        public World(
+                SafekeeperId id,
+                Supplier<List<SafekeeperId>> stores,
+                TlsIdentity identity,
+                Supplier<WalSource> source,
+                Disks disks,
+                Map<TimelineId, ServedTimeline> served,
+                ReplicationConnection.Connector connector,
+                long maxWal,
+                Threads threads,
+                ActorRef<Message> self,
+                TimerScheduler<Message> timers,
+                Supplier<Logger> log,
+                SafekeeperGroup group) {
+            this(
+                    id,
+                    stores,
+                    identity,
+                    source,
+                    disks,
+                    served,
+                    connector,
+                    maxWal,
+                    threads,
+                    self,
+                    timers,
+                    log,
+                    group,
+                    LineageCuts.NEVER);
+        }
 
         /** The world of a Safekeeper of the first group. */
         public World(
@@ -504,6 +538,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
         }
         makeWay(open, promise.generation());
         try {
+            // An older release may have left a lineage that is too long for the answer.
+            open.cutLineage(world.cuts());
             int before = open.view().promised();
             TimelineLog.View view = open.promise(promise.generation(), promise.ownerToken(), promise.won());
             if (before != view.promised()) {
@@ -857,6 +893,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
             Lsn before = open.view().horizon();
             Lsn after = open.trim(trim.generation(), trim.horizon());
             if (after.isAfter(before)) {
+                open.cutLineage(world.cuts());
                 logger().info("timeline={} safekeeper={} removed WAL {}..{}", timeline, id, before, after);
             }
         } catch (IOException e) {

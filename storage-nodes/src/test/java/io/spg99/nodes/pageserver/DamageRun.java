@@ -2,12 +2,14 @@ package io.spg99.nodes.pageserver;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.nodes.pageserver.integrity.Verifier;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -54,9 +56,9 @@ final class DamageRun implements AutoCloseable {
     private final Random random;
     private final RandomDamage damage;
     private final int comparedMoments;
-    private final TestTimelines timelines = TestTimelines.inTestData();
+    private final TestTimelines timelines = TestTimelines.inTestData(new LineageChunking(3));
     private final ObjectStore bucket = timelines.objects;
-    private final WalUploader uploader = new WalUploader(bucket, timelines.pageserver, () -> true);
+    private final WalUploader uploader = timelines.uploader();
     private final RedoWorker worker =
             timelines.redoWorker(bucket).withPatches(() -> true).keepingFiles(1L << 30);
     private final FirstBlocks blocks = new FirstBlocks(timelines.images.files(timelines.images.key()));
@@ -71,13 +73,18 @@ final class DamageRun implements AutoCloseable {
         this.damage = new RandomDamage(new Random(random.nextLong()));
         this.comparedMoments = comparedMoments;
         create();
+        take(Step.SLEEP, databases.getFirst());
         // A history without damage needs no reads, and brings a short run to the states that matter.
         List<Step> history =
                 Arrays.asList(Step.WRITE, Step.SCATTERED_WRITE, Step.COPY, Step.WRITE, Step.SCATTERED_WRITE);
         Collections.shuffle(history, random);
         for (Step step : history) {
             take(step, databases.getFirst());
+            if (step == Step.WRITE) {
+                take(Step.SLEEP, databases.getFirst());
+            }
         }
+        assertTrue(databases.getFirst().lineage().isCut(), "the history has no cut");
         blocks.remember(bucket, ids(databases));
     }
 

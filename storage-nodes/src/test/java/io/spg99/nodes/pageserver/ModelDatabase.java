@@ -6,9 +6,14 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
+import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.retention.Collector;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -134,8 +139,23 @@ final class ModelDatabase {
         uploader.archive(base, job.history(), job.end(), job.sources());
         archived = job.end();
         if (worker.isPresent()) {
-            worker.get().advance(job).newest().ifPresent(made -> snapshotEnd = made.end());
+            worker.get().advance(job).newest().ifPresent(this::onSnapshot);
         }
+    }
+
+    /** With the default chunks the Safekeepers keep all WAL, on which the tests of single faults rely. */
+    private void onSnapshot(Manifest made) {
+        snapshotEnd = made.end();
+        if (!timelines.chunking.equals(LineageChunking.DEFAULT)) {
+            writers.orElseThrow().quorum.tell(new QuorumCommand.Horizon(made.walStart()));
+        }
+    }
+
+    /** Returns the lineage of the archive's history file. */
+    WalHistory lineage() throws IOException {
+        return new WalArchive(timelines.objects, base.timeline(), base.segmentSize())
+                .end(base)
+                .history();
     }
 
     /** As {@link ModelRows#compareWith}. A database that slept has no server afterwards either. */

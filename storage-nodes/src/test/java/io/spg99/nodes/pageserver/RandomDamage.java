@@ -35,7 +35,7 @@ final class RandomDamage {
         List<String> layers = below(all, "/layers/");
         List<String> again = layers.stream().filter(harmed::contains).toList();
         Set<String> chosen = new TreeSet<>();
-        switch (random.nextInt(8)) {
+        switch (random.nextInt(9)) {
             case 0, 1 -> chosen.addAll(some(all, 1 + random.nextInt(3)));
             case 2 -> {
                 for (String manifest : some(below(all, "/snapshots/"), 1)) {
@@ -48,6 +48,7 @@ final class RandomDamage {
             case 3, 4 ->
                 chosen.addAll(layers.subList(Math.max(0, layers.size() - 1 - random.nextInt(8)), layers.size()));
             case 5 -> chosen.addAll(some(layers, 2));
+            case 6 -> chosen.addAll(some(below(all, random.nextBoolean() ? "/lineage/" : ".history"), 2));
             default -> chosen.addAll(some(again.isEmpty() ? layers : again, 2));
         }
         harmed.addAll(chosen);

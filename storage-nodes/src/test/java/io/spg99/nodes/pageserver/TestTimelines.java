@@ -13,6 +13,7 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.Profile;
 import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.generation.WalProvider;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
@@ -39,6 +40,7 @@ import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalFetch;
@@ -52,6 +54,7 @@ import io.spg99.storage.socket.UnixSocketFactory;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.TestCa;
 import io.spg99.testing.TestServers;
 import java.io.FileNotFoundException;
@@ -97,6 +100,7 @@ final class TestTimelines implements AutoCloseable {
     final TlsIdentity compute;
     final TlsIdentity pageserver;
     final TestSafekeepers safekeepers;
+    final LineageChunking chunking;
     private final List<ReadThroughCaches> caches = new ArrayList<>();
     private final List<ComputeNode> nodes = new ArrayList<>();
     private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
@@ -107,22 +111,31 @@ final class TestTimelines implements AutoCloseable {
 
     /** For a test with many starts and small databases. CI names a directory in memory. */
     static TestTimelines inTestData() throws Exception {
+        return inTestData(LineageChunking.DEFAULT);
+    }
+
+    static TestTimelines inTestData(LineageChunking chunking) throws Exception {
         Path root = Files.createTempDirectory(Path.of(System.getProperty("spg99.test.data", "/tmp")), "spg99-pages-");
-        return new TestTimelines(Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x")));
+        return new TestTimelines(
+                Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x")),
+                TestServers.shared().binaries(),
+                chunking);
     }
 
     private TestTimelines(Path root) throws Exception {
-        this(root, TestServers.shared().binaries());
+        this(root, TestServers.shared().binaries(), LineageChunking.DEFAULT);
     }
 
     /** The bundled build is the standard one, and each entry of {@code root/builds} is an added one. */
     static TestTimelines withAddedBuilds() throws Exception {
         return new TestTimelines(
                 TestServers.reachableDirectory("spg99-pages-"),
-                TestServers.shared().binaries(PostgresMajor.BUNDLED));
+                TestServers.shared().binaries(PostgresMajor.BUNDLED),
+                LineageChunking.DEFAULT);
     }
 
-    private TestTimelines(Path root, PostgresBinaries binaries) throws Exception {
+    private TestTimelines(Path root, PostgresBinaries binaries, LineageChunking chunking) throws Exception {
+        this.chunking = chunking;
         this.root = root;
         user = TestServers.shared().user();
         this.binaries = binaries;
@@ -139,7 +152,7 @@ final class TestTimelines implements AutoCloseable {
         compute = pki.issue(TlsIdentity.COMPUTE);
         pageserver = pki.issue("spg99-pageserver");
         safekeepers = new TestSafekeepers(
-                Files.createDirectory(root.resolve("safekeepers")), pki.issue(TlsIdentity.SAFEKEEPER));
+                Files.createDirectory(root.resolve("safekeepers")), pki.issue(TlsIdentity.SAFEKEEPER), chunking);
     }
 
     /** For tests of what generations read through: without a C compiler there is no library for that. */
@@ -333,6 +346,26 @@ final class TestTimelines implements AutoCloseable {
         FileTree.delete(root);
     }
 
+    WalUploader uploader() {
+        return new WalUploader(objects, pageserver, () -> true, new SimpleMeterRegistry(), chunking);
+    }
+
+    private record FetchedWal(WalArchive archive, TlsIdentity identity) implements WalProvider {
+        @Override
+        public void fetch(GenerationSpec spec, Recovery recovery, Lsn start, Path pgWal) throws IOException {
+            try (WalSegmentFiles files =
+                    new WalSegmentFiles(pgWal, recovery.history(), spec.base().segmentSize())) {
+                WalFetch fetch = new WalFetch(spec.base().timeline(), identity, "generation-" + spec.generation());
+                archive.fetch(fetch, recovery.sources(), recovery.history(), start, recovery.end(), files);
+            }
+        }
+
+        @Override
+        public WalHistory lineageFrom(GenerationSpec spec, Recovery recovery, Lsn start) throws IOException {
+            return archive.lineage(recovery.history(), start, recovery.end());
+        }
+    }
+
     /** One timeline and its writers, one after the other. */
     final class Timeline {
         final TimelineBase base;
@@ -370,14 +403,7 @@ final class TestTimelines implements AutoCloseable {
                     new SnapshotFiles(images, store, user, cache),
                     root.resolve("run"),
                     compute,
-                    (spec, recovery, start, pgWal) -> {
-                        try (WalSegmentFiles files =
-                                new WalSegmentFiles(pgWal, recovery.history(), base.segmentSize())) {
-                            WalFetch fetch = new WalFetch(base.timeline(), compute, "generation-" + spec.generation());
-                            new WalArchive(store, base.timeline(), base.segmentSize())
-                                    .fetch(fetch, recovery.sources(), recovery.history(), start, recovery.end(), files);
-                        }
-                    },
+                    new FetchedWal(new WalArchive(store, base.timeline(), base.segmentSize()), compute),
                     blocking,
                     Clock.systemUTC(),
                     ComputeSettings.defaults());

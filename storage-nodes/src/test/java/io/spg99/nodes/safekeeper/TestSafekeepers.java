@@ -3,11 +3,14 @@ package io.spg99.nodes.safekeeper;
 import static java.util.Objects.requireNonNull;
 
 import com.typesafe.config.ConfigFactory;
+import io.spg99.nodes.safekeeper.log.LineageCuts;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
+import io.spg99.storage.replication.PgReplicationConnection;
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.ReceptionistSafekeepers;
 import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -17,6 +20,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.socket.FreePort;
 import io.spg99.storage.tls.TlsIdentity;
+import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,10 +44,9 @@ import org.awaitility.Awaitility;
 public final class TestSafekeepers implements AutoCloseable {
 
     /** Timelines are closed as soon as they can be, so that every test also opens them again. */
-    private final ActorTestKit kit =
-            ActorTestKit.create(ConfigFactory.parseString(SafekeeperTimeline.CLOSE_AFTER + " = 200ms")
-                    .withFallback(ConfigFactory.load("application-test")));
+    private final ActorTestKit kit;
 
+    private final LineageCuts cuts;
     private final Path root;
     private final TlsIdentity identity;
     private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers();
@@ -55,6 +58,14 @@ public final class TestSafekeepers implements AutoCloseable {
     private final Map<SafekeeperId, StoreReport> reports = new ConcurrentHashMap<>();
 
     public TestSafekeepers(Path root, TlsIdentity identity) throws IOException {
+        this(root, identity, LineageChunking.DEFAULT);
+    }
+
+    public TestSafekeepers(Path root, TlsIdentity identity, LineageChunking chunking) throws IOException {
+        this.kit = ActorTestKit.create(ConfigFactory.parseMap(Map.of(
+                        SafekeeperTimeline.CLOSE_AFTER, "200ms", LineageChunking.SETTING, chunking.generations()))
+                .withFallback(ConfigFactory.load("application-test")));
+        this.cuts = new LineageCuts(chunking, urgent -> true);
         this.root = root;
         this.identity = identity;
         kit.spawn(directory.follow());
@@ -116,7 +127,18 @@ public final class TestSafekeepers implements AutoCloseable {
         running.put(
                 id,
                 kit.spawn(Safekeeper.create(
-                        new SafekeeperSettings(id, directory(id), "127.0.0.1", port, identity, 16L << 30),
+                        new SafekeeperSettings(
+                                id,
+                                directory(id),
+                                "127.0.0.1",
+                                port,
+                                "127.0.0.1",
+                                identity,
+                                PgReplicationConnection::open,
+                                16L << 30,
+                                false,
+                                SafekeeperGroup.FIRST,
+                                cuts),
                         () -> {},
                         () -> failedDisks.add(id))));
     }

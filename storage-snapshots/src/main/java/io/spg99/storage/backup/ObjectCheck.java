@@ -1,6 +1,7 @@
 package io.spg99.storage.backup;
 
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.snapshot.CheckedZstd;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.ObjectBytes;
@@ -35,8 +36,6 @@ final class ObjectCheck {
 
     private static final Pattern COMPRESSED = Pattern.compile("/tail/|\\.zst(\\.copy)?$");
     private static final Pattern RAW_SEGMENT = Pattern.compile("/wal/[0-9A-F]{24}$");
-    private static final Pattern HISTORY_LINE = Pattern.compile("\\d+\t[0-9A-F]+/[0-9A-F]+\tnew generation");
-
     private static final int CHUNK = 1 << 16;
 
     enum State {
@@ -67,7 +66,7 @@ final class ObjectCheck {
             return Optional.of(key.replace("/snapshot-copies/", "/snapshots/"));
         }
         String original = TableObject.originalKey(key);
-        return hasParts(key) || original.endsWith(".tar.zst")
+        return hasParts(key) || original.endsWith(".tar.zst") || key.contains("/lineage/")
                 ? Optional.of(key.equals(original) ? TableObject.copyKey(key) : original)
                 : Optional.empty();
     }
@@ -117,8 +116,7 @@ final class ObjectCheck {
             return decompresses(file);
         }
         if (key.endsWith(".history")) {
-            String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-            return text.endsWith("\n") && text.lines().allMatch(HISTORY_LINE.asMatchPredicate());
+            return isHistory(key, file);
         }
         if (RAW_SEGMENT.matcher(key).find()) {
             return Long.bitCount(Files.size(file)) == 1;
@@ -129,6 +127,15 @@ final class ObjectCheck {
             }
         }
         return true;
+    }
+
+    private static boolean isHistory(String key, Path file) throws IOException {
+        try {
+            return WalFiles.history(WalCopy.readHistory(key, file))
+                    .equals(Files.readString(file, StandardCharsets.ISO_8859_1));
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     private static boolean decompresses(Path file) throws IOException {

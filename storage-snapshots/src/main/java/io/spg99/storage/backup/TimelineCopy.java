@@ -49,8 +49,8 @@ final class TimelineCopy {
     private static final int MANIFESTS_AT_ONCE = 4;
 
     /** The kinds that {@link #copyOnce} copies at a certain step. */
-    private static final Set<String> ORDERED =
-            Set.of("wal", "tail", "wal-begin", "layers", "origin", "snapshots", "snapshot-copies", "trimmed");
+    private static final Set<String> ORDERED = Set.of(
+            "wal", "lineage", "tail", "wal-begin", "layers", "origin", "snapshots", "snapshot-copies", "trimmed");
 
     private final Transfers transfers;
     private final TimelineId timeline;

@@ -2,6 +2,7 @@ package io.spg99.storage.backup;
 
 import io.spg99.storage.backup.Transfers.Download;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalSegmentName;
@@ -9,8 +10,11 @@ import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +30,11 @@ final class WalCopy {
     private static final Pattern SEGMENT = Pattern.compile("/wal/(([0-9A-F]{8})[0-9A-F]{16})(?:\\.zst)?$");
     private static final Pattern TAIL = Pattern.compile("/tail/([0-9A-F]{16})-([0-9A-F]{16})-([0-9A-F]{8})$");
     private static final Pattern BEGIN = Pattern.compile("/wal-begin/([0-9A-F]{16})$");
+
+    private static final Pattern CHUNK = Pattern.compile("/lineage/[0-9A-F]{16}-([0-9A-F]{16})-");
+
+    /** The size of segments does not matter for history files and chunks. */
+    private static final int ANY_SEGMENT_SIZE = 1 << 20;
 
     private final Transfers transfers;
     private final TimelineId timeline;
@@ -72,7 +81,7 @@ final class WalCopy {
             download.ifPresent(tails::add);
             complete &= download.isPresent() || transfers.refused().contains(tail.key());
         }
-        objects.copy(HISTORY.asPredicate());
+        copyLineage();
         int described = newest(objects.targetKeys().stream().flatMap(key -> part(HISTORY, 1, key).stream()));
         int written = newest(objects.sourceKeys().stream()
                 .flatMap(key -> part(SEGMENT, 2, key).or(() -> part(TAIL, 3, key)).stream()));
@@ -85,16 +94,44 @@ final class WalCopy {
         return false;
     }
 
+    /** The copy may have older WAL than the source, whose terms are only in the history file that is replaced here. */
+    private void copyLineage() throws IOException {
+        Lsn begin = targetBegin();
+        objects.copy(key ->
+                part(CHUNK, 1, key).map(WalCopy::lsn).filter(begin::isBefore).isPresent());
+        for (StoredObject history : objects.missing(HISTORY.asPredicate())) {
+            Optional<Download> download = transfers.download(history.key());
+            if (download.isPresent()) {
+                keepLineageBefore(download.get());
+                transfers.store(List.of(download.get()));
+                objects.added(List.of(history.key()));
+            }
+        }
+    }
+
+    private void keepLineageBefore(Download history) throws IOException {
+        transfers.guard().check();
+        new WalArchive(transfers.target(), timeline, ANY_SEGMENT_SIZE, transfers.parallel())
+                .keepLineageBefore(readHistory(history.key(), history.file()));
+    }
+
+    /** @throws IllegalArgumentException if the file is damaged */
+    static WalHistory readHistory(String key, Path file) throws IOException {
+        return WalFiles.parseHistory(
+                Files.readString(file, StandardCharsets.ISO_8859_1), Lsn.ZERO, newest(part(HISTORY, 1, key).stream()));
+    }
+
+    private Lsn targetBegin() {
+        return objects.targetKeys().stream().flatMap(key -> begin(key).stream()).reduce(Lsn.ZERO, Lsn::max);
+    }
+
     private static int newest(Stream<String> generations) {
         return generations.mapToInt(hex -> Integer.parseUnsignedInt(hex, 16)).reduce(TimelineBase.CREATION, Math::max);
     }
 
     /** Leaves out what the copy has already deleted, and the source keeps only for a replication slot. */
     void copySegments(List<Head> manifests) throws IOException {
-        long begin = objects.targetKeys().stream()
-                .flatMap(key -> begin(key).stream())
-                .reduce(Lsn.ZERO, Lsn::max)
-                .value();
+        long begin = targetBegin().value();
         Optional<Integer> size = manifests.stream().findFirst().map(Head::segmentSize);
         objects.copy(key -> part(SEGMENT, 1, key)
                 .filter(name -> size.flatMap(bytes ->

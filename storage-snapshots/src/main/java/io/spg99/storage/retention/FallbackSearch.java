@@ -125,7 +125,8 @@ public final class FallbackSearch {
             if (archive.endFrom(from).isBefore(to)) {
                 return false;
             }
-            archive.read(base, archive.end(base, from).history(), from, to, (at, bytes) -> {});
+            archive.read(
+                    base, archive.lineage(archive.end(base, from).history(), from, to), from, to, (at, bytes) -> {});
             return true;
         } catch (DamagedWalException | FileNotFoundException e) {
             return false;

@@ -146,7 +146,11 @@ final class Leftovers {
     }
 
     private void checkWal(TimelineBase base, Lsn neededFrom) throws IOException {
-        String prefix = new WalArchive(objects, base.timeline(), base.segmentSize()).prefix();
+        WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize());
+        archive.chunks().list().stream()
+                .filter(chunk -> !chunk.to().isAfter(neededFrom.segmentStart(base.segmentSize())))
+                .forEach(chunk -> report(base.timeline(), chunk.key()));
+        String prefix = archive.prefix();
         for (String key : objects.list(prefix)) {
             String name = key.substring(prefix.length(), Math.min(key.length(), prefix.length() + SEGMENT_NAME));
             WalSegmentName.parse(name, base.segmentSize())

@@ -20,6 +20,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -166,6 +167,11 @@ public final class StorageProgress {
     public Optional<Duration> recovery(Existing database) {
         return lastLoad.filter(load -> database.lifecycle() == Lifecycle.READY && computes.isWriter(load.generation()))
                 .flatMap(GenerationEvent.Load::recovery);
+    }
+
+    /** Only a snapshot lets the Safekeepers cut a lineage, and one that exceeds a message could never get a snapshot. */
+    public boolean hasTooManyTerms(Existing database, WalHistory lineage) {
+        return lineage.from(snapshotEnd(database)).terms().size() >= WalHistory.MAX_TERMS_WITHOUT_SNAPSHOT;
     }
 
     /** Returns where the timeline begins if no snapshot is known. */

@@ -30,6 +30,7 @@ import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
+import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -245,7 +246,7 @@ public final class Boot {
                 new BootAttempt.Preparing(asked.generation(), asked.prepared().isPresent(), List.of());
         become(preparing);
         storage.tellPageserver(database);
-        asked.prepared().ifPresent(prepared -> onPrepared(preparing, prepared));
+        asked.prepared().ifPresent(prepared -> onPrepared(database, preparing, prepared));
     }
 
     /**
@@ -268,7 +269,7 @@ public final class Boot {
      */
     public void prepareAhead(Existing database) {
         int generation = database.nextGeneration() + skipped;
-        // Every number that is skipped costs the next start a file, so an outage must not use up one for each try.
+        // An outage must not use up a number for each try.
         if (unansweredAhead == generation - 1 && skipped > 0) {
             generation--;
         } else {
@@ -343,7 +344,7 @@ public final class Boot {
 
     private Step.Go onPrepareAnswered(Existing database, BootAttempt.Preparing preparing, QuorumReply reply) {
         return switch (reply) {
-            case QuorumReply.Prepared prepared -> Step.act(() -> onPrepared(preparing, prepared));
+            case QuorumReply.Prepared prepared -> Step.act(() -> onPrepared(database, preparing, prepared));
             case QuorumReply.Superseded superseded ->
                 startAnother(
                         database,
@@ -374,8 +375,18 @@ public final class Boot {
                 });
     }
 
-    private void onPrepared(BootAttempt.Preparing preparing, QuorumReply.Prepared prepared) {
+    private void onPrepared(Existing database, BootAttempt.Preparing preparing, QuorumReply.Prepared prepared) {
         requests.clearFailures();
+        if (storage.hasTooManyTerms(database, prepared.history())) {
+            storage.onEndFound(
+                    database,
+                    new QuorumEvent.Advanced(
+                            prepared.generation(), prepared.history(), prepared.end(), prepared.sources(), true));
+            kill(
+                    "the database has started %d times since its last snapshot, and starts again after the next one: check the Pageserver and object storage"
+                            .formatted(WalHistory.MAX_TERMS_WITHOUT_SNAPSHOT));
+            return;
+        }
         wake.ifPresent(current -> current.ended("establish"));
         if (!preparing.recovering()) {
             recover(prepared);

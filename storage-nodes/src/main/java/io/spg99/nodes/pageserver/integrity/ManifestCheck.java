@@ -97,7 +97,10 @@ final class ManifestCheck {
         return named.isPresent()
                 ? named
                 : Optional.of(SnapshotStore.name(
-                        end, archive().end(timeline.base()).history().generationAt(end.plus(-1))));
+                        end,
+                        archive()
+                                .lineage(archive().end(timeline.base()).history(), end.plus(-1), end)
+                                .generationAt(end.plus(-1))));
     }
 
     private void check(String name, boolean hadCopy, boolean hasOlder, boolean newest) throws IOException {

@@ -59,6 +59,10 @@ final class WalCheck {
         Lsn end = manifests.isEmpty()
                 ? timeline.walEnd()
                 : Lsn.max(timeline.walEnd(), manifests.getLast().end());
+        new LineageCheck(pass, archive.chunks())
+                .run(
+                        lineage.get(),
+                        allowsGaps && !manifests.isEmpty() ? manifests.getLast().walStart() : needed);
         for (Entry gap : archive.missing(end)) {
             if (allowsGaps
                     && !manifests.isEmpty()
@@ -109,6 +113,9 @@ final class WalCheck {
 
     /** An earlier release archived only complete segments, so a manifest may be newer than the history file. */
     private static boolean fits(WalHistory lineage, ManifestHeads.Head head) {
+        if (lineage.lacks(head.end().plus(-1))) {
+            return SnapshotStore.generationOf(head.name()) < lineage.first().generation();
+        }
         String expected =
                 SnapshotStore.name(head.end(), lineage.generationAt(head.end().plus(-1)));
         String newest = SnapshotStore.name(head.end(), lineage.last().generation());

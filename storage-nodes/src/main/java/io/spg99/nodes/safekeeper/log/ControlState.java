@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  *
  * @param promised         WAL of a generation below this is never taken again
  * @param ownerToken       whom {@code promised} itself is promised to; 0 if that did not say, or nobody was
- * @param history          lineage of the WAL here; its last terms may have no byte yet
+ * @param history          lineage of the WAL here, which may be cut before the horizon; its last terms may have no byte yet
  * @param checkpoint       a record's end; everything before it was durable when this was written
  * @param checkpointRecord begin of the record that ends at {@code checkpoint}; zero if not known
  * @param limit            nothing at or after this belongs to the WAL, whatever the files hold; {@link #OPEN} while a writer
@@ -44,12 +44,15 @@ record ControlState(
     static final Lsn OPEN = new Lsn(-1L);
 
     private static final int MAGIC = 0x53504757; // "SPGW"
-    private static final int VERSION = 4;
+    /** Has the layout of version 4, but a cut lineage, which an older program would misread. */
+    private static final int VERSION = 5;
+
+    private static final int UNCUT = 4;
 
     /** Of commit 5a1d9dc, which knew no owners. */
     private static final int WITHOUT_OWNER = 3;
 
-    /** A history has as many terms as the database was started times, a term takes 12 bytes: far below this. */
+    /** An uncut lineage takes 12 bytes for each start of the database, so this allows five million. */
     private static final int LONGEST = 64 << 20;
 
     private static final int MOST_FIRST_WAL = 8192;
@@ -144,7 +147,7 @@ record ControlState(
         byte[] timeline = base.timeline().value().getBytes(StandardCharsets.US_ASCII);
         List<WalHistory.Term> terms = history.terms();
         ByteBuffer out = ByteBuffer.allocate(144 + timeline.length + base.firstWal().length + 12 * terms.size());
-        out.putInt(MAGIC).putInt(VERSION);
+        out.putInt(MAGIC).putInt(history.isCut() ? VERSION : UNCUT);
         out.putInt(timeline.length).put(timeline);
         out.putLong(base.systemIdentifier())
                 .putInt(base.segmentSize())

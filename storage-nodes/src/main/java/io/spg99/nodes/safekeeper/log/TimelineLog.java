@@ -384,7 +384,11 @@ public final class TimelineLog implements Closeable {
         }
         if (isEstablished(generation)) {
             Lsn begin = control.history().last().begin();
-            if (begin.equals(end) && control.history().upTo(end).equals(history.upTo(end))) {
+            if (begin.equals(end)
+                    && control.history()
+                            .upTo(end)
+                            .last()
+                            .equals(history.upTo(end).last())) {
                 if (flushed.isBefore(horizon)) {
                     beginAtHorizon(generation, history, end, horizon);
                 }
@@ -398,11 +402,13 @@ public final class TimelineLog implements Closeable {
             return beginAtHorizon(generation, history, end, horizon);
         }
         if (common.isBefore(control.horizon())) {
-            throw new LogFailedException("nothing in common with the history: " + history, null);
+            throw new LogFailedException(
+                    "nothing in common with the history: first=" + history.first() + " last=" + history.last(), null);
         }
         // The limit is made durable before any new byte is taken, so that a later scan cannot find the truncated WAL.
         Lsn record = common.isBefore(flushed) ? Lsn.ZERO : flushedRecord;
-        ControlState cut = control.withHistory(history.upTo(end))
+        // The chosen lineage may be cut at a horizon that this log has not reached yet.
+        ControlState cut = control.withHistory(history.upTo(end).precededBy(view.history()))
                 .withCheckpoint(common, record)
                 .withLimit(end);
         boolean whole = common.equals(end);
@@ -464,6 +470,15 @@ public final class TimelineLog implements Closeable {
             removeBeforeHorizon();
         }
         return control.horizon();
+    }
+
+    /** Drops the terms whose WAL is only in the archive, which has those terms too (W6). */
+    public synchronized void cutLineage(LineageCuts cuts) throws IOException {
+        checkUsable();
+        WalHistory kept = cuts.apply(control.history(), control.horizon());
+        if (kept.terms().size() < control.history().terms().size()) {
+            save(control.withHistory(kept));
+        }
     }
 
     /** Confirms that what {@link #establish} missed is there now. */

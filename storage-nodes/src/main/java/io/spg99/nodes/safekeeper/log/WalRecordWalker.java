@@ -253,7 +253,10 @@ public final class WalRecordWalker {
         expect(page, "unknown page flags", 0, info & ~ALL_FLAGS);
         expect(page, "flag of an aborted record", 0, info & OVERWRITE_CONTRECORD);
         expect(page, "flag of a long header", length == LONG_HEADER ? LONG_PAGE : 0, info & LONG_PAGE);
-        expect(page, "generation of the page", history.generationAt(page), pageHeader.getInt(4));
+        // Only the archive has WAL before a cut, and it holds no other lineage.
+        if (!history.lacks(page)) {
+            expect(page, "generation of the page", history.generationAt(page), pageHeader.getInt(4));
+        }
         expect(page, "page address", page.value(), pageHeader.getLong(8));
         if (mayContinue) {
             mayContinue = false;

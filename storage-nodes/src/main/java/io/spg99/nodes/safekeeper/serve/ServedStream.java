@@ -6,7 +6,6 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.Optional;
 
 /** One stream of WAL to one client, apart from its connection: what may be sent next (W4). */
@@ -57,12 +56,8 @@ public final class ServedStream {
 
     /** Returns the lineage up to a generation; empty if the generation is not part of it. */
     static Optional<WalHistory> lineage(TimelineLog.View view, int generation) {
-        List<WalHistory.Term> terms = view.history().terms().stream()
-                .filter(term -> term.generation() <= generation)
-                .toList();
-        return terms.isEmpty() || terms.getLast().generation() != generation
-                ? Optional.empty()
-                : Optional.of(new WalHistory(terms));
+        return Optional.of(view.history().upToGeneration(generation))
+                .filter(lineage -> lineage.last().generation() == generation);
     }
 
     public WalHistory lineage() {

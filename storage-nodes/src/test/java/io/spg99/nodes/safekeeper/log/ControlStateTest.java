@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The control file of a timeline, as docs/internals/formats.md lists it. */
@@ -32,6 +36,16 @@ class ControlStateTest {
                     + "000000000000000000000000000000000000000000000000000000000000000000000000000000070000000200000001"
                     + "00000000000300000000000500000000000300a000000000000310a00000000000031040ffffffffffffffff00000004"
                     + "00000006000000000003000001ffffffffffffff9dbe8bc4d4";
+
+    /** Version 5: the same, without the first term. */
+    private static final String VERSION_5 =
+            "535047570000000500000020303030303030303030303030303030303030303030303030303030303030303171234567"
+                    + "89abcdef000100000000000000030000000000a016d102000100000000000300000000000000000000000000efcdab89"
+                    + "67452371000001000020000072000000bc020000000000000000000010000000e9dda26e000000000000000000000000"
+                    + "000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000"
+                    + "000000000000000000000000000000000000000000000000000000000000000000000000000000070000000100000005"
+                    + "00000000000300a000000000000310a00000000000031040ffffffffffffffff00000004000000060000000000030000"
+                    + "01ffffffffffffff9dcbe82156";
 
     private static ControlState state(long ownerToken) {
         FakeWal wal = FakeWal.begin();
@@ -75,5 +89,39 @@ class ControlStateTest {
             damaged[bit / 8] ^= (byte) (1 << (bit % 8));
             assertThrows(LogFailedException.class, () -> ControlState.decode(damaged), "bit=" + bit);
         }
+    }
+
+    @Test
+    void givenACutLineage_thenTheControlFileHasVersion5() throws Exception {
+        ControlState cut = state(-99).withHistory(state(-99).history().fromGeneration(5));
+
+        assertEquals(VERSION_5, HexFormat.of().formatHex(cut.encode()));
+        assertEquals(
+                cut.history(),
+                ControlState.decode(HexFormat.of().parseHex(VERSION_5)).history());
+    }
+
+    @Test
+    void givenTheControlFileOfManyWakes_whenTheClusterAgrees_thenItKeepsOnlyTheChunkOfTheHorizon() throws Exception {
+        Lsn start = state(0).base().start();
+        WalHistory lineage = new WalHistory(IntStream.rangeClosed(1, 50_100)
+                .mapToObj(generation -> new WalHistory.Term(generation, start.plus(8L * generation)))
+                .toList());
+        Lsn end = lineage.last().begin().plus(8);
+        CrashingDisk disk = new CrashingDisk(new Random(1));
+        disk.writeControl(state(0).withHistory(lineage)
+                .withHorizon(end.plus(-80))
+                .withCheckpoint(end, Lsn.ZERO)
+                .withLimit(end)
+                .encode());
+        TimelineLog log = Objects.requireNonNull(TimelineLog.open(disk));
+
+        log.cutLineage(LineageCuts.NEVER);
+        assertEquals(lineage, log.lineage());
+        log.cutLineage(new LineageCuts(LineageChunking.DEFAULT, urgent -> urgent));
+
+        assertEquals(
+                lineage.fromGeneration(50_000),
+                Objects.requireNonNull(TimelineLog.open(disk)).lineage());
     }
 }

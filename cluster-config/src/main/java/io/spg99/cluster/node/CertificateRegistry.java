@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.CertificateRecords;
+import io.spg99.storage.message.MessageAssembler;
+import io.spg99.storage.message.MessagePart;
 import io.spg99.storage.thread.Repetition;
 import java.math.BigInteger;
 import java.security.cert.X509Certificate;
@@ -21,6 +23,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps this node's copy of the {@link CertificateRecords} equal to the other copies, and stores it. It runs on every
@@ -34,7 +37,7 @@ import org.apache.pekko.actor.typed.receptionist.ServiceKey;
  * a tick                      reads the node's own certificates, and sends a digest to the next peer, though rarely
  *                             if nothing has changed
  * a digest                    answers with its copy if that differs, which makes up for lost messages
- * another node's copy         merges it
+ * another node's copy         merges it when all its parts have arrived
  * </pre>
  */
 final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Message> {
@@ -42,6 +45,9 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     private static final ServiceKey<Message> KEY = ServiceKey.create(Message.class, "spg99-certificate-registry");
 
     private static final Duration TICK = Duration.ofSeconds(1);
+
+    /** The certificates and removals in one message. */
+    private static final int MOST_ENTRIES = 250;
 
     sealed interface Message {}
 
@@ -58,7 +64,8 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     record Digest(int digest, ActorRef<Message> from) implements Message, NodeMessage {}
 
-    record Copy(CertificateRecords records) implements Message, NodeMessage {}
+    /** @param part null from a release before format 12, which merges each part as if it were a whole copy */
+    record Copy(CertificateRecords records, @Nullable MessagePart part) implements Message, NodeMessage {}
 
     private record Peers(Set<ActorRef<Message>> all) implements Message {}
 
@@ -90,6 +97,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     private final Set<BigInteger> takenOver = new HashSet<>();
 
     private final Repetition repetition = new Repetition();
+    private final MessageAssembler<CertificateRecords> copies = new MessageAssembler<>();
 
     private CertificateRecords records;
     private List<ActorRef<Message>> peers = List.of();
@@ -137,7 +145,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
             case Tick tick -> onTick();
             case Own own -> onOwn(own.certificates());
             case Digest digest -> onDigest(digest);
-            case Copy copy -> use(records.merge(copy.records()));
+            case Copy copy -> onCopy(copy);
             case Stored done -> file.onWritten(done.failure(), records);
         }
         return this;
@@ -156,7 +164,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
         peers = all.stream()
                 .filter(peer -> !peer.equals(getContext().getSelf()))
                 .toList();
-        peers.stream().filter(peer -> !before.contains(peer)).forEach(peer -> peer.tell(new Copy(records)));
+        sendCopy(peers.stream().filter(peer -> !before.contains(peer)).toList());
     }
 
     private void onTick() {
@@ -192,16 +200,30 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
 
     private void onDigest(Digest digest) {
         if (digest.digest() != records.digest()) {
-            digest.from().tell(new Copy(records));
+            sendCopy(List.of(digest.from()));
             // This node may be the one that lacks something, and gets it only for a digest of its own.
             repetition.onChange();
         }
     }
 
+    /** A part with a removal could by itself revoke a certificate that another part moves to its node's new name. */
+    private void onCopy(Copy copy) {
+        copies.add(copy.part(), copy.records())
+                .ifPresent(parts -> use(records.merge(CertificateRecords.ofParts(parts))));
+    }
+
     private void publish(CertificateRecords next) {
         use(next);
         repetition.onChange();
-        peers.forEach(peer -> peer.tell(new Copy(records)));
+        sendCopy(peers);
+    }
+
+    private void sendCopy(List<ActorRef<Message>> to) {
+        MessagePart.split(
+                        records.split(),
+                        MOST_ENTRIES,
+                        (entries, part) -> new Copy(CertificateRecords.ofParts(entries), part))
+                .forEach(copy -> to.forEach(peer -> peer.tell(copy)));
     }
 
     private void use(CertificateRecords next) {

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the cluster remembers of its nodes, by name. Every node has a copy, and copies that are merged with each other
@@ -43,6 +44,10 @@ record NodeRecords(Map<String, Entry> nodes) {
 
     NodeRecords {
         nodes = Collections.unmodifiableMap(new TreeMap<>(nodes));
+    }
+
+    static NodeRecords of(Stream<Map.Entry<String, Entry>> entries) {
+        return new NodeRecords(entries.collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)));
     }
 
     Optional<Entry> find(String name) {

@@ -6,6 +6,8 @@ import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.ClusterNodes.ClusterNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
+import io.spg99.storage.message.MessageAssembler;
+import io.spg99.storage.message.MessagePart;
 import io.spg99.storage.thread.Repetition;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -62,13 +64,20 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
 
     private static final Duration TICK = Duration.ofSeconds(1);
 
+    /** The nodes in one message. */
+    private static final int MOST_ENTRIES = 100;
+
     sealed interface Message {}
 
     record Request(String name, ClusterNodes.Change change, ActorRef<Outcome> replyTo) implements Message {}
 
     record Report(long uid, Load load, int digest, ActorRef<Message> from) implements Message, NodeMessage {}
 
-    record Copy(NodeRecords records, ActorRef<Message> from) implements Message, NodeMessage {}
+    /** @param part null from a release before format 12, which merges each part as if it were a whole copy */
+    record Copy(
+            NodeRecords records,
+            ActorRef<Message> from,
+            @Nullable MessagePart part) implements Message, NodeMessage {}
 
     private record MemberChanged(ClusterEvent.MemberEvent event) implements Message {}
 
@@ -110,6 +119,7 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     private final Map<Long, Load> loads = new HashMap<>();
 
     private final Repetition repetition = new Repetition();
+    private final MessageAssembler<NodeRecords> copies = new MessageAssembler<>();
 
     private NodeRecords records;
 
@@ -251,10 +261,13 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
     }
 
     private void onCopy(Copy copy) {
-        use(records.merge(copy.records()));
-        if (!records.equals(copy.records())) {
-            sendCopy(copy.from());
-        }
+        copies.add(copy.part(), copy.records()).ifPresent(parts -> {
+            NodeRecords theirs = NodeRecords.of(parts.stream().flatMap(part -> part.nodes().entrySet().stream()));
+            use(records.merge(theirs));
+            if (!records.equals(theirs)) {
+                sendCopy(copy.from());
+            }
+        });
     }
 
     private void onRequest(Request request) {
@@ -324,8 +337,16 @@ final class NodeRegistry extends AbstractBehavior<NodeRegistry.Message> {
                 .forEach(member -> registryOf(member).tell(report));
     }
 
+    /** Only the last part names this actor, because a release before format 12 answers every part with its copy. */
     private void sendCopy(ActorRef<Message> to) {
-        to.tell(new Copy(records, getContext().getSelf()));
+        ActorRef<Message> own = getContext().getSelf();
+        ActorRef<Message> nobody = getContext().getSystem().ignoreRef();
+        MessagePart.split(
+                        List.copyOf(records.nodes().entrySet()),
+                        MOST_ENTRIES,
+                        (entries, part) ->
+                                new Copy(NodeRecords.of(entries.stream()), part.endsSeries() ? own : nobody, part))
+                .forEach(to::tell);
     }
 
     private Stream<SeenMember> peers() {

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.awaitility.Awaitility;
@@ -40,12 +41,24 @@ final class TestMembers implements AfterEachCallback {
 
     /** Returns before the member is up, so that several can join at once. */
     <T> ActorSystem<T> begin(Role role, Behavior<T> guardian, Optional<TlsIdentity> tls) {
+        return begin(role, guardian, tls, Map.of());
+    }
+
+    /** Like {@link #join}, but the member has a name, as the node of a cluster has. */
+    ActorSystem<Void> joinAs(String name, Role role) {
+        ActorSystem<Void> system = begin(role, Behaviors.empty(), Optional.empty(), Map.of(Membership.NAME, name));
+        awaitUp(system);
+        return system;
+    }
+
+    private <T> ActorSystem<T> begin(
+            Role role, Behavior<T> guardian, Optional<TlsIdentity> tls, Map<String, Object> own) {
         List<String> seeds = systems.stream()
                 .limit(1)
                 .map(first -> HOST + ":" + first.address().getPort().orElseThrow())
                 .toList();
-        ActorSystem<T> system = Membership.begin(
-                new MemberSettings(Set.of(role), HOST, HOST, 0, seeds, tls, settings), guardian, Map.of());
+        ActorSystem<T> system =
+                Membership.begin(new MemberSettings(Set.of(role), HOST, HOST, 0, seeds, tls, settings), guardian, own);
         systems.add(system);
         return system;
     }

@@ -4,6 +4,7 @@ import io.spg99.compute.capacity.Room;
 import io.spg99.compute.generation.GenerationHost;
 import io.spg99.compute.generation.HostedRun;
 import io.spg99.lifecycle.LifecycleMessage;
+import java.util.Collection;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -60,6 +61,10 @@ public record NodeState(
             Set<String> offered,
             Set<HostedRun> hosted) {
         this(name, host, open, shards, offered, hosted, Set.of());
+    }
+
+    NodeState withHosted(Collection<HostedRun> runs) {
+        return new NodeState(name, host, open, shards, offered, Set.copyOf(runs), builds, room);
     }
 
     /** This is a local address on the node itself. */

@@ -1,9 +1,12 @@
 package io.spg99.lifecycle.database;
 
 import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.storage.message.MessageAssembler;
+import io.spg99.storage.message.MessagePart;
 import io.spg99.storage.thread.Repetition;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -15,6 +18,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.apache.pekko.actor.typed.receptionist.Receptionist;
 import org.apache.pekko.actor.typed.receptionist.ServiceKey;
+import org.jspecify.annotations.Nullable;
 
 /** Sends this node's {@link NodeState} to the other compute nodes, and keeps theirs in {@link NodeStates}. */
 final class NodeStateExchange {
@@ -27,10 +31,21 @@ final class NodeStateExchange {
     /** A message can be lost, or arrive before its sender is listed. */
     private static final Duration REPEAT = Duration.ofSeconds(1);
 
+    /** The hosted generations in one message. */
+    private static final int MOST_HOSTED = 5000;
+
     sealed interface Message {}
 
-    /** The state of this node or of another one. */
-    record Told(NodeState state) implements Message, LifecycleMessage {}
+    /**
+     * The state of this node or of another one.
+     *
+     * @param part null if the state has all its hosted generations; a release before format 12 keeps only the last part
+     */
+    record Told(NodeState state, @Nullable MessagePart part) implements Message, LifecycleMessage {
+        Told(NodeState state) {
+            this(state, null);
+        }
+    }
 
     private record Listed(Set<ActorRef<Message>> reachable, Set<ActorRef<Message>> all) implements Message {}
 
@@ -42,6 +57,7 @@ final class NodeStateExchange {
     private final NodeStates states;
     private final TimerScheduler<Message> timers;
     private final Repetition repetition = new Repetition();
+    private final MessageAssembler<NodeState> parts = new MessageAssembler<>();
 
     /** The last state of each other node, also while it is unreachable, because it may not repeat it for seconds. */
     private final Map<Address, NodeState> heard = new HashMap<>();
@@ -69,11 +85,22 @@ final class NodeStateExchange {
 
     private Behavior<Message> onMessage(Message message) {
         switch (message) {
-            case Told told -> onTold(told.state());
+            case Told told -> parts.add(told.part(), told.state()).ifPresent(all -> onTold(join(all)));
             case Listed listed -> onListed(listed);
             case Send send -> send(send);
         }
         return Behaviors.same();
+    }
+
+    private static List<Told> split(NodeState state) {
+        return MessagePart.split(
+                List.copyOf(state.hosted()), MOST_HOSTED, (runs, part) -> new Told(state.withHosted(runs), part));
+    }
+
+    private static NodeState join(List<NodeState> parts) {
+        return parts.getFirst()
+                .withHosted(
+                        parts.stream().flatMap(part -> part.hosted().stream()).toList());
     }
 
     private void onTold(NodeState state) {
@@ -121,7 +148,7 @@ final class NodeStateExchange {
             repetition.onChange();
         }
         if (repetition.onTick()) {
-            own.ifPresent(state -> peers.forEach(peer -> peer.tell(new Told(state))));
+            own.ifPresent(state -> split(state).forEach(told -> peers.forEach(peer -> peer.tell(told))));
         }
         if (!peers.isEmpty()) {
             timers.startSingleTimer(Send.class, Send.REPEAT, REPEAT);

@@ -6,10 +6,12 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Which node holds each certificate, and which are revoked. Every node has a copy, and copies that are merged with each
@@ -53,6 +55,30 @@ public record CertificateRecords(Map<BigInteger, Holding> certificates, Map<Stri
         other.certificates.forEach((serial, one) -> held.merge(serial, one, Holding::merge));
         Map<String, Long> removed = new TreeMap<>(removals);
         other.removals.forEach((node, time) -> removed.merge(node, time, Math::max));
+        return new CertificateRecords(held, removed);
+    }
+
+    /**
+     * Returns one object for each entry. The removals come last, so that a merge in this order revokes no more than
+     * a merge of the whole.
+     */
+    public List<CertificateRecords> split() {
+        return Stream.concat(
+                        certificates.entrySet().stream()
+                                .map(held -> new CertificateRecords(Map.ofEntries(held), Map.of())),
+                        removals.entrySet().stream()
+                                .map(removal -> new CertificateRecords(Map.of(), Map.ofEntries(removal))))
+                .toList();
+    }
+
+    /** Reverses {@link #split}. */
+    public static CertificateRecords ofParts(List<CertificateRecords> parts) {
+        Map<BigInteger, Holding> held = new TreeMap<>();
+        Map<String, Long> removed = new TreeMap<>();
+        for (CertificateRecords part : parts) {
+            held.putAll(part.certificates);
+            removed.putAll(part.removals);
+        }
         return new CertificateRecords(held, removed);
     }
 

@@ -156,6 +156,12 @@ final class NodeCommands {
 
     private static void remove(Call call) {
         String name = call.argument(0);
+        List<Json> listed = nodes(call);
+        if (listed.stream().noneMatch(node -> node.text("name").equals(name))) {
+            // A machine that has joined but never started is not listed.
+            delete(call, listed);
+            return;
+        }
         Json node = Watch.until(
                         call,
                         name,
@@ -166,10 +172,7 @@ final class NodeCommands {
         if (!OFF.contains(state(node))) {
             throw Failure.failed("%s is %s: stop it first".formatted(name, state(node)));
         }
-        call.confirm("Remove node %s from %s? Its certificates stop working.".formatted(name, call.serverUrl()));
-        Json removed = call.api().call("DELETE", path(call), Json.NULL);
-        call.output().text(name + " was removed.", removed);
-        removed.items("warnings").forEach(warning -> call.say(warning.text()));
+        delete(call, listed);
         List<String> roles = node.items("roles").stream().map(Json::text).toList();
         if (roles.contains("control")) {
             call.say("Unless a new node takes its address, delete %s from cluster.seeds on all machines."
@@ -181,18 +184,28 @@ final class NodeCommands {
         }
     }
 
+    private static void delete(Call call, List<Json> listed) {
+        String name = call.argument(0);
+        call.confirm("Remove node %s from %s? Its certificates stop working.".formatted(name, call.serverUrl()));
+        Json removed = call.api().deleteIfExists(path(call)).orElseThrow(() -> noSuchNode(call, listed));
+        call.output().text(name + " was removed.", removed);
+        removed.items("warnings").forEach(warning -> call.say(warning.text()));
+    }
+
     /** @throws Failure if there is no such node */
     private static Json find(Call call) {
         List<Json> nodes = nodes(call);
         return nodes.stream()
                 .filter(node -> node.text("name").equals(call.argument(0)))
                 .findFirst()
-                .orElseThrow(() -> Failure.failed("there is no node '%s'; the nodes are %s"
-                        .formatted(
-                                call.argument(0),
-                                Cells.some(nodes.stream()
-                                        .map(node -> node.text("name"))
-                                        .toList()))));
+                .orElseThrow(() -> noSuchNode(call, nodes));
+    }
+
+    private static Failure noSuchNode(Call call, List<Json> nodes) {
+        return Failure.failed("there is no node '%s'; the nodes are %s"
+                .formatted(
+                        call.argument(0),
+                        Cells.some(nodes.stream().map(node -> node.text("name")).toList())));
     }
 
     private static String state(Json node) {

@@ -80,7 +80,6 @@ class NodeCommandsTest {
     void aRemovalNeedsAStoppedNodeAndConfirmation_andSaysWhatIsLeftToDo() {
         list("up", false, 0);
         assertTrue(platform.run("nodes", "remove", "db3", "--yes").err().contains("db3 is up: stop it first"));
-        assertTrue(platform.run("nodes", "remove", "db4", "--yes").err().contains("the nodes are db3"));
         list("down", false, 0);
         assertEquals(Failure.WRONG_CALL, platform.run("nodes", "remove", "db3").exitCode());
         assertEquals(List.of(), platform.changes);
@@ -90,6 +89,20 @@ class NodeCommandsTest {
         for (String step : List.of("db3.internal:17355 from cluster.seeds", "master key", "safekeeper.id")) {
             assertTrue(said.contains(step), said);
         }
+    }
+
+    @Test
+    void aMachineThatIsNotListedIsRemovedIfThePlatformKnowsIt() {
+        list("up", false, 0);
+        assertEquals(Failure.WRONG_CALL, platform.run("nodes", "remove", "db4").exitCode());
+        assertEquals(List.of(), platform.changes);
+        platform.answers.put("/v2/nodes/db4", new Api.Answer(404, "{}"));
+        assertTrue(platform.run("nodes", "remove", "db4", "--yes").err().contains("the nodes are db3"));
+
+        platform.answers.put("/v2/nodes/db4", new Api.Answer(200, "{\"warnings\": [\"It has never started.\"]}"));
+        Outcome outcome = platform.run("nodes", "remove", "db4", "--yes");
+        assertEquals(0, outcome.exitCode(), outcome.toString());
+        assertTrue(outcome.err().contains("never started"), outcome.err());
     }
 
     private String nodesWith(int computeNodes, int unmeasured, int waiting, String survives) {

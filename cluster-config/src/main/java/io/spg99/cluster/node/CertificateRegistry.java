@@ -54,6 +54,9 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     /** From this node only. */
     record Update(Change change, ActorRef<Updated> replyTo) implements Message {}
 
+    /** From this node only. */
+    record Read(ActorRef<CertificateRecords> replyTo) implements Message {}
+
     @FunctionalInterface
     interface Change {
         CertificateRecords apply(CertificateRecords records, long now);
@@ -141,6 +144,7 @@ final class CertificateRegistry extends AbstractBehavior<CertificateRegistry.Mes
     private Behavior<Message> onMessage(Message message) {
         switch (message) {
             case Update update -> onUpdate(update);
+            case Read read -> read.replyTo().tell(records);
             case Peers listed -> onPeers(listed.all());
             case Tick tick -> onTick();
             case Own own -> onOwn(own.certificates());

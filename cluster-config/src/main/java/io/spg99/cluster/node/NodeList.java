@@ -12,6 +12,7 @@ import io.spg99.lifecycle.http.ComputeDisk;
 import io.spg99.lifecycle.operation.InstalledBuilds;
 import io.spg99.storage.thread.Blocking;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +33,9 @@ import org.apache.pekko.cluster.typed.Cluster;
 final class NodeList implements ClusterNodes {
 
     private static final Duration CHANGE_LIMIT = Duration.ofSeconds(10);
+
+    private static final Outcome NOT_STORED = new Failed("this control node cannot store the revocation:"
+            + " check the disk of its data directory, or send the request to another control node");
 
     private final ActorSystem<?> system;
     private final int gatewayPort;
@@ -127,16 +131,33 @@ final class NodeList implements ClusterNodes {
         if (change != Change.REMOVE || revocations.isEmpty()) {
             return record(name, change);
         }
+        if (table.joined() && table.node(name).isEmpty()) {
+            return removeUnstarted(name, revocations.get());
+        }
         // The certificates come first, because the request cannot be repeated for a node that is no longer listed.
         return table.obstacle(name, change)
                 .map(CompletableFuture::completedStage)
                 .orElseGet(() -> revocations.get().revoke(name).thenCompose(revoked -> remove(name, revoked)));
     }
 
+    /** A machine gets its certificates when it joins, but is listed only from its first start on. */
+    private static CompletionStage<Outcome> removeUnstarted(String name, Revocations certificates) {
+        Outcome removed = new Changed(
+                new ClusterNode(name, "", List.of(), "", "down", Instant.now(), false, null, null),
+                List.of("It has never started, so its roles are unknown. If it joined as a control node, its disk has"
+                        + " the platform's keys: erase that disk, or see 'spg99 rotate --help'."));
+        return certificates
+                .hasValid(name)
+                .thenCompose(joined -> joined
+                        ? certificates
+                                .revoke(name)
+                                .thenApply(result -> result == Revocations.Result.NOT_STORED ? NOT_STORED : removed)
+                        : CompletableFuture.completedStage(new NoSuchNode()));
+    }
+
     private CompletionStage<Outcome> remove(String name, Revocations.Result revoked) {
         if (revoked == Revocations.Result.NOT_STORED) {
-            return CompletableFuture.completedStage(new Failed("this control node cannot store the revocation:"
-                    + " check the disk of its data directory, or send the request to another control node"));
+            return CompletableFuture.completedStage(NOT_STORED);
         }
         return record(name, Change.REMOVE)
                 .thenApply(outcome -> outcome instanceof Changed changed

@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.node.CertificateRegistry.Updated;
+import io.spg99.cluster.pki.CertificateRecords;
 import io.spg99.cluster.pki.CertificateRecordsFile;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.storage.thread.Blocking;
@@ -128,6 +129,12 @@ final class Revocations {
         List<X509Certificate> certificates = revocable(issued);
         return update((records, now) -> records.renewed(node, certificates, now))
                 .thenApply(done -> certificates.stream().noneMatch(done.after().revoked()::contains));
+    }
+
+    CompletionStage<Boolean> hasValid(String node) {
+        return AskPattern.<CertificateRegistry.Message, CertificateRecords>ask(
+                        registry, CertificateRegistry.Read::new, UPDATE_LIMIT, system.scheduler())
+                .thenApply(records -> records.hasValid(node));
     }
 
     /** Revokes every certificate that the node has got until now. The other nodes follow within seconds. */

@@ -187,8 +187,11 @@ class RevocationTest {
         connectToPageService("db1", "db2");
         assertEquals(Optional.empty(), RefusalProbe.refusal(late.address(), member("db2")));
 
-        control.revocations().revoke("db2");
+        // It has joined again, but has not started since.
+        assertInstanceOf(ClusterNodes.Changed.class, remove(control, "db2"));
         await("a running node learns of it", () -> refuses("db3", "db2"));
+        assertInstanceOf(ClusterNodes.NoSuchNode.class, remove(control, "db2"));
+        assertInstanceOf(ClusterNodes.NoSuchNode.class, remove(control, "db9"));
         assertFalse(refuses("db1", "db3"));
 
         assertEquals(

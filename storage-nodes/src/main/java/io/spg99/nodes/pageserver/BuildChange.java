@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver;
 import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 
+import io.spg99.nodes.pageserver.prepare.StatementError;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
@@ -131,6 +132,15 @@ record BuildChange(Connection tenant, String build) {
         }
     }
 
+    /** Runs a statement that can call the tenant's functions, whose errors may quote a row that a mask should hide. */
+    static void executeOverRows(Connection tenant, String sql) throws SQLException {
+        try {
+            execute(tenant, sql);
+        } catch (SQLException e) {
+            throw StatementError.withoutValues(e, sql);
+        }
+    }
+
     static boolean isTransient(SQLException error) {
         return TRANSIENT.stream().anyMatch(Objects.requireNonNullElse(error.getSQLState(), "08")::startsWith);
     }
@@ -159,11 +169,7 @@ record BuildChange(Connection tenant, String build) {
         execute(tenant, TenantDatabase.REFRESH_COLLATION);
         for (String index : indexes) {
             // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
-            try {
-                execute(tenant, "REINDEX INDEX " + index);
-            } catch (SQLException e) {
-                throw new SQLException("REINDEX INDEX " + index + ": " + e.getMessage(), e.getSQLState(), e);
-            }
+            executeOverRows(tenant, "REINDEX INDEX " + index);
         }
         return indexes;
     }
@@ -205,7 +211,7 @@ record BuildChange(Connection tenant, String build) {
         execute(tenant, "ALTER MATERIALIZED VIEW spg99.lz4_search OWNER TO " + table.owner());
         // The owner may have revoked its own right to read.
         execute(tenant, "GRANT SELECT ON " + table.name() + " TO " + table.owner());
-        execute(tenant, "REFRESH MATERIALIZED VIEW spg99.lz4_search");
+        executeOverRows(tenant, "REFRESH MATERIALIZED VIEW spg99.lz4_search");
         List<String> found = column(tenant, "TABLE spg99.lz4_search");
         execute(tenant, "ROLLBACK");
         return found;

@@ -152,7 +152,7 @@ record UpgradeStatements(String build, Duration limit) {
     /** Like an index build, this evaluates expressions with the rights of the table's owner. */
     private static void analyze(Connection tenant, String table) throws SQLException {
         try {
-            execute(tenant, "ANALYZE ONLY " + table);
+            BuildChange.executeOverRows(tenant, "ANALYZE ONLY " + table);
         } catch (SQLException e) {
             // A table can lack statistics because such an expression has always failed, for example without its search
             // path.

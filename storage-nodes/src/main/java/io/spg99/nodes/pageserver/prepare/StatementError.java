@@ -2,9 +2,13 @@ package io.spg99.nodes.pageserver.prepare;
 
 import io.spg99.storage.history.SealRefusedException;
 import java.nio.charset.StandardCharsets;
+import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * An error of a statement that ran over unmasked rows. The reason of a refusal reaches the journal, the logs and
@@ -12,7 +16,7 @@ import java.util.regex.Pattern;
  *
  * @param fields by their codes in the protocol's ErrorResponse
  */
-record StatementError(Map<Character, String> fields) {
+public record StatementError(Map<Character, String> fields) {
 
     private static final int LONGEST_MESSAGE = 300;
 
@@ -47,18 +51,38 @@ record StatementError(Map<Character, String> fields) {
         return new StatementError(fields);
     }
 
+    /** Returns the error of {@code sql} with a message that quotes no value. It has no cause, which logs would print. */
+    public static SQLException withoutValues(SQLException error, String sql) {
+        ServerErrorMessage server = error instanceof PSQLException reported ? reported.getServerErrorMessage() : null;
+        if (server == null) {
+            return error;
+        }
+        StatementError fields = new StatementError(Map.of(
+                'C',
+                Objects.toString(server.getSQLState(), ""),
+                'M',
+                Objects.toString(server.getMessage(), ""),
+                'R',
+                Objects.toString(server.getRoutine(), "")));
+        return new SQLException(
+                "%s: SQLSTATE %s: %s".formatted(sql, fields.sqlState(), fields.cause(sql)), fields.sqlState());
+    }
+
     String sqlState() {
         return field('C');
     }
 
     /** @param sql the statement that has failed */
     SealRefusedException refusal(String failure, String sql) {
+        return new SealRefusedException("%s with SQLSTATE %s: %s".formatted(failure, sqlState(), cause(sql)), false);
+    }
+
+    private String cause(String sql) {
         String message = NEAR_LITERAL.matcher(field('M')).replaceFirst("");
-        String cause = message.length() <= LONGEST_MESSAGE && isFreeOfValues(message, sql)
+        return message.length() <= LONGEST_MESSAGE && isFreeOfValues(message, sql)
                 ? message.replaceAll("\\p{Cntrl}+", " ")
                 : MEANINGS.getOrDefault(sqlState(), "PostgreSQL has reported an error")
                         + "; the message can quote rows, so run the SQL on an ordinary branch to see it";
-        return new SealRefusedException("%s with SQLSTATE %s: %s".formatted(failure, sqlState(), cause), false);
     }
 
     private boolean isFreeOfValues(String message, String sql) {

@@ -118,6 +118,14 @@ groups:
           summary: The actor of a database does not answer
           description: Requests and wakes for this database fail.
           runbook_url: operations/alerts.md#spg99databasenotanswering
+      - alert: Spg99MessageTooLarge
+        expr: max by (job, node) (spg99_health_problems{kind="message"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: A message between nodes is too large
+          description: A node could not send a message, so the request that needed it has failed.
+          runbook_url: operations/alerts.md#spg99messagetoolarge
       - alert: Spg99OperationStalled
         expr: max by (job) (spg99_health_problems{kind="operation"}) > 0
         labels:

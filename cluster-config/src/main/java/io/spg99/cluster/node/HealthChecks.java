@@ -84,7 +84,11 @@ final class HealthChecks {
                         () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
                 "health-collector"));
         SelfCheck.Subject subject = subject(limits);
-        SelfCheck check = new SelfCheck(subject, limits, node.resources().meters());
+        SelfCheck check = new SelfCheck(
+                subject,
+                limits,
+                node.resources().meters(),
+                () -> OversizedMessages.of(node.system()).faults(subject.name()));
         ActorRef<HealthReporter.Message> reporter =
                 node.spawn(HealthReporter.create(check::othersUseObjectStorage), "health-reporter");
         reporter.tell(new HealthReporter.Started(subject.name(), subject.member()));

@@ -70,6 +70,7 @@ final class Membership {
         ActorSystem<T> system = ActorSystem.create(
                 guardian, systemName(settings), ActorSystemSetup.create(setups.toArray(Setup[]::new)));
         RemotingShutdown.limit(system);
+        OversizedMessages.of(system);
         GossipPacer.start(system);
         MemberStandings.follow(system);
         Cluster cluster = Cluster.get(system);

@@ -63,7 +63,8 @@ public interface Health {
         CATALOG,
         SHARD_COORDINATOR,
         DATABASE,
-        OPERATION;
+        OPERATION,
+        MESSAGE;
 
         @JsonValue
         public String word() {

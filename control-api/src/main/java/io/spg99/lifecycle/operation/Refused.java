@@ -6,6 +6,7 @@ import io.spg99.lifecycle.catalog.CatalogUnavailable;
 import io.spg99.lifecycle.catalog.DatabaseRows;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.catalog.NewRoles;
+import io.spg99.storage.MessageTooLargeException;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -85,6 +86,8 @@ public final class Refused extends RuntimeException {
             }
             case TimeoutException timeout ->
                 unavailable("the request timed out: check whether it took effect before you retry");
+            case MessageTooLargeException tooLarge ->
+                unavailable(tooLarge.getMessage() + ": check whether the request took effect, and tell the operator");
             case Throwable other -> {
                 String reference = UUID.randomUUID().toString();
                 LOG.error("request failed: reference={}", reference, other);

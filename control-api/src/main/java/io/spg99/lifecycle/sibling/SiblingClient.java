@@ -8,6 +8,7 @@ import io.spg99.compute.sibling.SiblingService;
 import io.spg99.lifecycle.sibling.SiblingServer.Ask;
 import io.spg99.lifecycle.sibling.SiblingServer.Command;
 import io.spg99.lifecycle.sibling.SiblingServer.Reply;
+import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.thread.Delay;
 import java.time.Duration;
 import java.time.Instant;
@@ -115,10 +116,18 @@ public final class SiblingClient implements SiblingService {
                                 replyTo -> new Ask(attempt.request(), attempt.begun(), replyTo),
                                 REPLY_LIMIT,
                                 system.scheduler())
-                        .handle((reply, timeout) -> Optional.ofNullable(reply))
+                        .handle((reply, failure) -> Optional.ofNullable(reply)
+                                .or(() -> MessageTooLargeException.in(failure).map(SiblingClient::refusal)))
                         .thenCompose(reply -> reply.flatMap(Reply::answer)
                                 .map(CompletableFuture::completedStage)
                                 .orElseGet(() -> again(attempt.after(reply)))));
+    }
+
+    private static Reply refusal(MessageTooLargeException failure) {
+        return new Reply(
+                Optional.of(
+                        SiblingAnswer.error("54000", failure.getMessage(), "Check whether the statement took effect.")),
+                true);
     }
 
     private CompletionStage<SiblingAnswer> again(Attempt attempt) {

@@ -11,6 +11,7 @@ import io.spg99.compute.sibling.SiblingRequest.Kind;
 import io.spg99.lifecycle.sibling.SiblingServer.Ask;
 import io.spg99.lifecycle.sibling.SiblingServer.Command;
 import io.spg99.lifecycle.sibling.SiblingServer.Reply;
+import io.spg99.storage.MessageTooLargeException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.apache.pekko.actor.Status;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -59,6 +61,20 @@ class SiblingClientTest {
         first.replyTo().tell(new Reply(Optional.empty(), true));
 
         assertEquals(SiblingAnswer.notice("1 true", ""), await(answer));
+    }
+
+    @Test
+    void givenAnAnswerThatIsTooLarge_thenTheStatementFailsWithoutARepetition() {
+        TestProbe<Command> server = kit.createTestProbe();
+        kit.system().receptionist().tell(Receptionist.register(SiblingServer.KEY, server.ref()));
+
+        CompletionStage<SiblingAnswer> answer = client.ask(request("1", "app", Kind.LIST), () -> true);
+        server.expectMessageClass(Ask.class)
+                .replyTo()
+                .unsafeUpcast()
+                .tell(new Status.Failure(new MessageTooLargeException("Reply")));
+
+        assertEquals("54000", await(answer).message().orElseThrow().sqlState());
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -289,7 +290,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         return sharding.entityRefFor(Database.KEY, databaseId)
                 .ask(command, timeout)
                 .whenComplete((reply, failure) -> {
-                    if (failure == null) {
+                    if (failure == null || MessageTooLargeException.in(failure).isPresent()) {
                         unanswered.remove(databaseId);
                     } else if (unanswered.size() < MOST_UNANSWERED) {
                         unanswered.add(databaseId);

@@ -77,6 +77,7 @@ public final class SelfCheck implements AutoCloseable {
     public record Result(NodeReport report, Optional<String> unfit) {}
 
     private final Subject node;
+    private final Supplier<List<Fault>> noticed;
     private final NodeFaults judge;
     private final Fitness fitness;
     private final NodeGauges gauges;
@@ -85,6 +86,12 @@ public final class SelfCheck implements AutoCloseable {
     private final ScheduledExecutorService probing = thread("object-storage-probe");
 
     public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters) {
+        this(node, settings, meters, List::of);
+    }
+
+    /** @param noticed returns the faults that other parts of the node have noticed, without blocking */
+    public SelfCheck(Subject node, HealthSettings settings, MeterRegistry meters, Supplier<List<Fault>> noticed) {
+        this.noticed = noticed;
         this.node = node;
         this.judge = new NodeFaults(node.name(), settings);
         this.fitness = new Fitness(settings);
@@ -137,7 +144,7 @@ public final class SelfCheck implements AutoCloseable {
         List<CertificateFigures> certificates = node.certificates().read();
         ObjectStorageWatch.State storage =
                 node.objectStorage().map(ObjectStorageWatch::state).orElse(ObjectStorageWatch.State.UNKNOWN);
-        List<Fault> faults = new ArrayList<>();
+        List<Fault> faults = new ArrayList<>(noticed.get());
         node.failingSafekeepers().get().forEach(id -> faults.add(judge.ofFailingSafekeeper(id)));
         storage.fault().map(judge::of).ifPresent(faults::add);
         disks.forEach(disk -> judge.of(disk).ifPresent(faults::add));

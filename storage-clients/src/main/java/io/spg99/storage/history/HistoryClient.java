@@ -1,5 +1,6 @@
 package io.spg99.storage.history;
 
+import io.spg99.storage.MessageTooLargeException;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.pageserver.PageserverDirectory;
 import io.spg99.storage.postgres.MissingBuildException;
@@ -87,9 +88,13 @@ public final class HistoryClient implements TimelineHistories {
     @Override
     public CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request) {
         return ask(
-                request.source().timeline(),
-                HistoryAnswer.OfSeal.class,
-                replyTo -> new HistoryCommand.Seal(request, replyTo));
+                        request.source().timeline(),
+                        HistoryAnswer.OfSeal.class,
+                        replyTo -> new HistoryCommand.Seal(request, replyTo))
+                .exceptionallyCompose(failure -> MessageTooLargeException.in(failure)
+                        .map(tooLarge -> CompletableFuture.<HistoryAnswer.OfSeal>completedStage(
+                                new HistoryAnswer.SealRefused(tooLarge.getMessage())))
+                        .orElseGet(() -> CompletableFuture.failedStage(failure)));
     }
 
     @Override
@@ -134,7 +139,8 @@ public final class HistoryClient implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
         }
         return AskPattern.<HistoryCommand, HistoryAnswer>ask(service.get(), command::apply, SILENCE, scheduler)
-                .exceptionallyCompose(failure -> CompletableFuture.failedStage(new SilenceException()))
+                .exceptionallyCompose(failure -> CompletableFuture.failedStage(
+                        MessageTooLargeException.in(failure).isPresent() ? failure : new SilenceException()))
                 .thenCompose(answer -> {
                     if (answer instanceof HistoryAnswer.Failed failed) {
                         return CompletableFuture.failedStage(failed.missingBuild()

@@ -2,6 +2,7 @@ package io.spg99.cluster.adoption;
 
 import io.spg99.lifecycle.http.UnknownTimelines.Timeline;
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.TimelineId;
@@ -58,9 +59,17 @@ public final class BucketService {
     record Deleted() implements Answer {}
 
     /** A repetition gets the same answer. */
-    record Refusal(String reason) implements Answer {}
+    record Refusal(String reason) implements Answer {
+        Refusal {
+            reason = MessageBounds.text(reason);
+        }
+    }
 
-    record Failed(String reason) implements Answer {}
+    record Failed(String reason) implements Answer {
+        Failed {
+            reason = MessageBounds.text(reason);
+        }
+    }
 
     private BucketService() {}
 

@@ -64,6 +64,9 @@ public record NodeFile(
     private static final Pattern HOST =
             Pattern.compile("[\\p{L}\\p{N}_.-]+|\\[?(?:[0-9A-Fa-f]*:){2}[0-9A-Fa-f:.]*(?:%[\\w.-]+)?]?");
 
+    /** The limit of DNS. Messages between nodes carry many names and hosts. */
+    private static final int MAX_NAME_LENGTH = 253;
+
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "[::]");
 
     private static final String ROLES = "spg99.node.roles";
@@ -88,6 +91,11 @@ public record NodeFile(
         }
         if (roles.contains(Role.CONTROL) || roles.contains(Role.COMPUTE)) {
             JournalAddress.named(all);
+        }
+        for (String path : List.of("spg99.node.name", "spg99.address.advertise")) {
+            if (all.getString(path).strip().length() > MAX_NAME_LENGTH) {
+                throw wrong.apply(path, "must not be longer than " + MAX_NAME_LENGTH + " characters");
+            }
         }
         String machine = machine();
         String advertise = orElse(all.getString("spg99.address.advertise"), machine);

@@ -7,6 +7,7 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +32,9 @@ import org.slf4j.LoggerFactory;
 final class BuildReporter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BuildReporter.class);
+
+    /** Enough for the names of about 800 extensions. One message carries those of all builds. */
+    private static final int EXTENSION_BYTES = 10_000;
 
     private static final ServiceKey<Request> KEY = ServiceKey.create(Request.class, "spg99-build-reporter");
 
@@ -91,6 +96,23 @@ final class BuildReporter {
                 .collect(Collectors.toCollection(HashSet::new));
         // A build gets this one at its first use.
         extensions.add(CronExtension.NAME);
-        return new NodeBuilds.Build(name, extensions, build.missingUpgradePrograms());
+        return new NodeBuilds.Build(name, fitting(name, extensions), build.missingUpgradePrograms());
+    }
+
+    private static Set<String> fitting(String build, Set<String> extensions) {
+        Set<String> kept = new HashSet<>();
+        int bytes = 0;
+        for (String extension : new TreeSet<>(extensions)) {
+            bytes += extension.getBytes(StandardCharsets.UTF_8).length;
+            if (bytes > EXTENSION_BYTES) {
+                LOG.warn(
+                        "a build has too many extensions, so the last ones count as missing: build={} from={}",
+                        build,
+                        extension);
+                break;
+            }
+            kept.add(extension);
+        }
+        return kept;
     }
 }

@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.storage.message.MessageBounds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,15 @@ final class CertificateIssuer {
      * @param requests PKCS#10 in PEM, by the name of the identity
      * @param hosts the names by which clients reach the node
      */
-    record Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) implements NodeMessage {}
+    record Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) implements NodeMessage {
+
+        /** A renewal keeps the hosts of earlier settings, and adds the missing ones at the end. */
+        private static final int MOST_HOSTS = 500;
+
+        Request {
+            hosts = MessageBounds.last(hosts, MOST_HOSTS);
+        }
+    }
 
     /** @param certificates in PEM, by name as in the request */
     record Issued(Map<String, String> certificates) implements NodeMessage {}

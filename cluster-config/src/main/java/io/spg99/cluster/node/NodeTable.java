@@ -10,6 +10,7 @@ import io.spg99.lifecycle.http.ClusterNodes.NoSuchNode;
 import io.spg99.lifecycle.http.ClusterNodes.Outcome;
 import io.spg99.lifecycle.http.ClusterNodes.Refused;
 import io.spg99.lifecycle.http.NodeRoom;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -43,7 +44,11 @@ record NodeTable(NodeRecords records, List<SeenMember> members, Map<Long, Load> 
             long drainedSince,
             @Nullable String obstacle,
             @Nullable Room room,
-            long refusals) {}
+            long refusals) {
+        Load {
+            obstacle = obstacle == null ? null : MessageBounds.text(obstacle);
+        }
+    }
 
     private record Row(ClusterNode node, Facts facts, Optional<SeenMember> member) {}
 

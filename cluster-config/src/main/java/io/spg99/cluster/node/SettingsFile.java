@@ -65,6 +65,9 @@ public final class SettingsFile {
 
     static final String EXTRA_NAMES = "spg99.tls.extra-names";
 
+    /** One message between nodes carries the certificate with these names. */
+    private static final int MOST_EXTRA_NAMES = 400;
+
     private static final Set<String> ADDRESS_LISTS = Set.of(
             "spg99.gateway.trusted-proxies",
             "spg99.gateway.admin-addresses",
@@ -181,6 +184,9 @@ public final class SettingsFile {
                     settings,
                     EXTRA_NAMES,
                     "must list DNS names or IP addresses without ports, as in [\"db.example.com\"]");
+        }
+        if (names.size() > MOST_EXTRA_NAMES) {
+            throw wrong(file, settings, EXTRA_NAMES, "must not have more than " + MOST_EXTRA_NAMES + " names");
         }
     }
 

@@ -42,6 +42,11 @@ class NodeFileTest {
                 "spg99.node.roles = [control]\nspg99.object-storage.kind = s4", "line 2", "must be local or s3", "s4");
         assertRefused("spg99.node.roles = [control]\nspg99.object-storage.kind = s3", "s3.bucket must be set");
         assertRefused("", "spg99.node.roles is not set");
+        assertRefused("spg99.node.roles = [control]\nspg99.node.name = " + "n".repeat(254), "line 2", "253 characters");
+        assertRefused(
+                "spg99.node.roles = [control]\nspg99.tls.extra-names = [" + "db,".repeat(401) + "]",
+                "line 2",
+                "400 names");
     }
 
     @ParameterizedTest

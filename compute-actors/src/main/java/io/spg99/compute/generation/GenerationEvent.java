@@ -7,6 +7,7 @@ import io.spg99.compute.slot.SlotReport;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -28,7 +29,11 @@ public sealed interface GenerationEvent extends ComputeMessage {
      *
      * @param tooLarge whether it would not fit even on the empty node
      */
-    record AwaitsRoom(int generation, String reason, boolean tooLarge) implements GenerationEvent {}
+    record AwaitsRoom(int generation, String reason, boolean tooLarge) implements GenerationEvent {
+        public AwaitsRoom {
+            reason = MessageBounds.text(reason);
+        }
+    }
 
     /** The writer's node is full, and asks that the database sleeps if it is idle. */
     record SleepWanted(int generation) implements GenerationEvent {}
@@ -268,6 +273,10 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param lacksBuild whether the node lacks the timeline's PostgreSQL build; an earlier release does not send it
      */
     record Ended(int generation, boolean orderly, String reason, boolean lacksBuild) implements GenerationEvent {
+
+        public Ended {
+            reason = MessageBounds.text(reason);
+        }
 
         public Ended(int generation, boolean orderly, String reason) {
             this(generation, orderly, reason, false);

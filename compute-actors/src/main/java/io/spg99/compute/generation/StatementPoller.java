@@ -68,10 +68,10 @@ final class StatementPoller {
         toCancel.addAll(cancel);
         pollRequested = true;
         if (context.canStart(Step.STATEMENTS)) {
-            pollRequested = false;
             used = false;
-            List<String> ids = List.copyOf(toCancel);
-            toCancel.clear();
+            List<String> ids = toCancel.stream().limit(BATCH_SIZE).toList();
+            ids.forEach(toCancel::remove);
+            pollRequested = !toCancel.isEmpty();
             WriterAddress address = server.address();
             context.steps()
                     .start(

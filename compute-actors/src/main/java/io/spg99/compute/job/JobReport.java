@@ -1,5 +1,6 @@
 package io.spg99.compute.job;
 
+import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,5 +33,6 @@ public record JobReport(
         running = List.copyOf(running);
         delays = List.copyOf(delays);
         failures = List.copyOf(failures);
+        problem = problem.map(MessageBounds::text);
     }
 }

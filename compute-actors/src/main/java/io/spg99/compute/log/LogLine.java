@@ -1,5 +1,6 @@
 package io.spg99.compute.log;
 
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 
 /**
@@ -11,4 +12,12 @@ import java.time.Instant;
  * @param process  id of the process that said it; 0 for the platform
  * @param message  its text, with line feeds but no other control characters
  */
-public record LogLine(Instant at, String severity, String code, int process, String message) {}
+public record LogLine(Instant at, String severity, String code, int process, String message) {
+
+    /** The message can end with a statement. */
+    private static final int MESSAGE_BYTES = 16_000;
+
+    public LogLine {
+        message = MessageBounds.text(message, MESSAGE_BYTES);
+    }
+}

@@ -2,6 +2,7 @@ package io.spg99.compute.replica;
 
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.log.LogLine;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import java.util.List;
@@ -35,6 +36,11 @@ public sealed interface ReplicaEvent extends ComputeMessage {
      * @param lacksRoom its node had no memory for it
      */
     record Failed(String id, String reason, boolean lacksRoom) implements ReplicaEvent {
+
+        public Failed {
+            reason = MessageBounds.text(reason);
+        }
+
         public Failed(String id, String reason) {
             this(id, reason, false);
         }

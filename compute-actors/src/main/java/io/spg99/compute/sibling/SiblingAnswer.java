@@ -1,5 +1,6 @@
 package io.spg99.compute.sibling;
 
+import io.spg99.storage.message.MessageBounds;
 import java.util.List;
 import java.util.Optional;
 
@@ -18,6 +19,12 @@ public record SiblingAnswer(Optional<Message> message, List<Sibling> databases, 
     public record Message(String sqlState, String text, String detail, String hint) {
 
         private static final String SUCCESS = "00000";
+
+        public Message {
+            text = MessageBounds.text(text);
+            detail = MessageBounds.text(detail);
+            hint = MessageBounds.text(hint);
+        }
 
         public boolean failed() {
             return !sqlState.equals(SUCCESS);

@@ -1,5 +1,6 @@
 package io.spg99.compute.statement;
 
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -31,8 +32,11 @@ public record RunningStatement(
         String text,
         List<Integer> blockedBy) {
 
+    /** In a lock's queue, each session is blocked by all earlier ones. */
+    private static final int MOST_BLOCKERS = 100;
+
     public RunningStatement {
-        blockedBy = blockedBy == null ? List.of() : List.copyOf(blockedBy);
+        blockedBy = blockedBy == null ? List.of() : MessageBounds.first(blockedBy, MOST_BLOCKERS);
     }
 
     public RunningStatement(

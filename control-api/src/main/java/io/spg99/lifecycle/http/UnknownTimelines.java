@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.TimelineId;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -32,7 +33,15 @@ public interface UnknownTimelines {
             Optional<TimelineOwner> owner,
             long storedBytes,
             Optional<Source> source,
-            Optional<String> problem) {}
+            Optional<String> problem) {
+
+        /** One message between nodes describes all listed timelines. */
+        private static final int PROBLEM_BYTES = 1000;
+
+        public Timeline {
+            problem = problem.map(text -> MessageBounds.text(text, PROBLEM_BYTES));
+        }
+    }
 
     /** Its message goes to the user. */
     final class Refused extends RuntimeException {

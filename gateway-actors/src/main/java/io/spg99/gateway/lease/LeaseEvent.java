@@ -1,6 +1,7 @@
 package io.spg99.gateway.lease;
 
 import io.spg99.gateway.GatewayMessage;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -55,5 +56,10 @@ public sealed interface LeaseEvent extends GatewayMessage {
     record Revoked(int generation, Reason reason) implements LeaseEvent {}
 
     /** There will be no writer: deleted, in error. The three fields go to the client as they are. */
-    record Refused(String sqlState, String message, String hint) implements LeaseEvent {}
+    record Refused(String sqlState, String message, String hint) implements LeaseEvent {
+        public Refused {
+            message = MessageBounds.text(message);
+            hint = MessageBounds.text(hint);
+        }
+    }
 }

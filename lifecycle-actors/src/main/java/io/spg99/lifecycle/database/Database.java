@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.PointRequest;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -114,8 +115,15 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
      *
      * @param cancel the id of a statement to cancel
      */
-    public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo)
-            implements Request, LifecycleMessage {}
+    public record Look(Optional<String> cancel, ActorRef<StatementsSeen> replyTo) implements Request, LifecycleMessage {
+
+        /** No statement has a longer ID, so a shortened one cancels nothing. */
+        private static final int ID_BYTES = 64;
+
+        public Look {
+            cancel = cancel.map(id -> MessageBounds.text(id, ID_BYTES));
+        }
+    }
 
     /**
      * Wakes the database, also out of {@code error}; answered at once.
@@ -187,9 +195,12 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {
 
+        /** The list only allows an early refusal. The seal checks all extensions. */
+        private static final int MOST_EXTENSIONS = 1000;
+
         public Restore {
             // An earlier release sends no list.
-            extensions = List.copyOf(Objects.requireNonNullElse(extensions, List.of()));
+            extensions = MessageBounds.first(Objects.requireNonNullElse(extensions, List.of()), MOST_EXTENSIONS);
         }
 
         public Restore(Copy from, ActorRef<DatabaseReply> replyTo) {

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.preflight.Obstacle;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -52,13 +53,21 @@ public sealed interface DatabaseReply extends LifecycleMessage {
     }
 
     /** The state forbids it; the caller must change something first. */
-    record Conflict(String message) implements DatabaseReply {}
+    record Conflict(String message) implements DatabaseReply {
+        public Conflict {
+            message = MessageBounds.text(message);
+        }
+    }
 
     /** There is no such database, or there is none any longer. */
     record NotFound() implements DatabaseReply {}
 
     /** The actor cannot answer now. The same request may succeed in a moment. */
-    record Unavailable(String message) implements DatabaseReply {}
+    record Unavailable(String message) implements DatabaseReply {
+        public Unavailable {
+            message = MessageBounds.text(message);
+        }
+    }
 
     /** Returns the refusal of a request that has met this obstacle. */
     static DatabaseReply of(Obstacle obstacle) {

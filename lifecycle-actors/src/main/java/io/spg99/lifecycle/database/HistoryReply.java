@@ -4,6 +4,7 @@ import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.History;
 import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 
@@ -32,10 +33,18 @@ public sealed interface HistoryReply extends LifecycleMessage {
     record Outside(Instant earliest, String earliestLsn, Instant latest, String latestLsn) implements HistoryReply {}
 
     /** The database's state forbids it; the caller must change something first. */
-    record Conflict(String message) implements HistoryReply {}
+    record Conflict(String message) implements HistoryReply {
+        public Conflict {
+            message = MessageBounds.text(message);
+        }
+    }
 
     record NotFound() implements HistoryReply {}
 
     /** The same request may succeed in a moment. */
-    record Unavailable(String message) implements HistoryReply {}
+    record Unavailable(String message) implements HistoryReply {
+        public Unavailable {
+            message = MessageBounds.text(message);
+        }
+    }
 }

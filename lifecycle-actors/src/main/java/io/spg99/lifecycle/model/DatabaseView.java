@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.LifecycleMessage;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.SafekeeperGroup;
@@ -82,6 +83,11 @@ public record DatabaseView(
         minProfileChosen = Objects.requireNonNullElse(minProfileChosen, minProfile != maxProfile);
         maxProfileChosen = Objects.requireNonNullElse(maxProfileChosen, minProfile != maxProfile);
         more = Map.copyOf(Objects.requireNonNullElse(more, Map.of()));
+        scaleFailureReason = scaleFailureReason.map(MessageBounds::text);
+        lastError = lastError.map(MessageBounds::text);
+        scaleReason = scaleReason.map(MessageBounds::text);
+        autoscaleDecision = autoscaleDecision.map(MessageBounds::text);
+        profileEnforcement = profileEnforcement.map(MessageBounds::text);
     }
 
     @JsonProperty(access = JsonProperty.Access.READ_ONLY)

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -78,6 +79,8 @@ public record LongOperation(
 
     public LongOperation {
         losses = List.copyOf(losses);
+        progress = progress.map(MessageBounds::text);
+        error = error.map(MessageBounds::text);
     }
 
     /** Without the result of an upgrade. */

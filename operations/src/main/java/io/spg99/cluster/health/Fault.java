@@ -1,6 +1,7 @@
 package io.spg99.cluster.health;
 
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.message.MessageBounds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,4 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param subject which disk, certificate or Safekeeper it concerns; it stays the same when the message changes
  */
-public record Fault(Kind kind, @Nullable String node, String subject, String message, String fix) {}
+public record Fault(Kind kind, @Nullable String node, String subject, String message, String fix) {
+
+    /** One message between nodes carries all faults of a node. */
+    private static final int TEXT_BYTES = 1500;
+
+    public Fault {
+        subject = MessageBounds.text(subject, TEXT_BYTES);
+        message = MessageBounds.text(message, TEXT_BYTES);
+        fix = MessageBounds.text(fix, TEXT_BYTES);
+    }
+}

@@ -1,6 +1,7 @@
 package io.spg99.cluster.health;
 
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
+import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +33,13 @@ public record NodeReport(
         Set<String> builds,
         @Nullable Integer landlockAbi,
         @Nullable Instant backupCopyAt) {
+
+    /** Further faults appear when the first ones are gone. */
+    private static final int MOST_FAULTS = 40;
+
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
+        faults = MessageBounds.first(faults, MOST_FAULTS);
     }
 
     /** A report without the Landlock ABI and without a copy. */

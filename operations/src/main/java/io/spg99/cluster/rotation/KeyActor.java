@@ -1,5 +1,6 @@
 package io.spg99.cluster.rotation;
 
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.thread.Blocking;
 import java.io.IOException;
 import java.util.concurrent.Executor;
@@ -24,7 +25,11 @@ final class KeyActor {
 
     record Applied(KeyState state) implements Reply {}
 
-    record Failed(String reason) implements Reply {}
+    record Failed(String reason) implements Reply {
+        Failed {
+            reason = MessageBounds.text(reason);
+        }
+    }
 
     private KeyActor() {}
 

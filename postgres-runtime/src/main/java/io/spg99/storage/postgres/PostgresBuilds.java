@@ -40,6 +40,9 @@ public final class PostgresBuilds implements AutoCloseable {
     /** A build counts as missing for this long after it was last needed, because its database may be gone by then. */
     private static final Duration MISSED_FOR = Duration.ofMinutes(10);
 
+    /** One message between nodes lists all builds of a node with their extensions. */
+    private static final int MOST_ADDED = 16;
+
     /** @param changedAt of the installation's directories when it was opened */
     private record Opened(String name, PostgresBinaries binaries, Path home, List<FileTime> changedAt) {}
 
@@ -191,6 +194,9 @@ public final class PostgresBuilds implements AutoCloseable {
             try {
                 if (!entry.hasOnlyClients()) {
                     Opened build = open(entry);
+                    if (usable.size() == MOST_ADDED && !usable.containsKey(build.name())) {
+                        throw new IOException("a node can have at most " + MOST_ADDED + " added builds");
+                    }
                     usable.putIfAbsent(build.name(), build.binaries());
                 }
             } catch (IOException | RuntimeException e) {

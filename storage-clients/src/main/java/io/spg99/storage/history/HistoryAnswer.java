@@ -2,6 +2,7 @@ package io.spg99.storage.history;
 
 import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +21,10 @@ public sealed interface HistoryAnswer extends StorageMessage {
      */
     record Failed(String reason, Optional<String> missingBuild) implements HistoryAnswer {
 
+        public Failed {
+            reason = MessageBounds.text(reason);
+        }
+
         public Failed(String reason) {
             this(reason, Optional.empty());
         }
@@ -33,7 +38,11 @@ public sealed interface HistoryAnswer extends StorageMessage {
     record SealMade(Sealed sealed) implements OfSeal {}
 
     /** No later request can succeed. The reason is for the user. */
-    record SealRefused(String reason) implements OfSeal {}
+    record SealRefused(String reason) implements OfSeal {
+        public SealRefused {
+            reason = MessageBounds.text(reason);
+        }
+    }
 
     record Inspected(IntegrityReport report) implements HistoryAnswer {}
 

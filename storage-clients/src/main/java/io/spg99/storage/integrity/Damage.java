@@ -1,6 +1,7 @@
 package io.spg99.storage.integrity;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.spg99.storage.message.MessageBounds;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -27,6 +28,8 @@ public record Damage(
 
     /** A remedy may quote the log of a server. */
     private static final int LONGEST_REMEDY = 1000;
+
+    private static final int LONGEST_PROBLEM = 500;
 
     /** A repair takes the kinds in this order, because the later ones are rebuilt with the earlier ones. */
     public enum Kind {
@@ -94,8 +97,14 @@ public record Damage(
 
     /** Returns a shorter form for a report. Until then the lists are complete. */
     Damage abbreviated() {
-        String shortened = remedy.substring(0, Math.min(remedy.length(), LONGEST_REMEDY));
-        return new Damage(object, kind, problem, effect, first(files), first(relations), shortened);
+        return new Damage(
+                object,
+                kind,
+                MessageBounds.text(problem, LONGEST_PROBLEM),
+                effect,
+                first(files),
+                first(relations),
+                MessageBounds.text(remedy, LONGEST_REMEDY));
     }
 
     private static List<String> first(List<String> names) {

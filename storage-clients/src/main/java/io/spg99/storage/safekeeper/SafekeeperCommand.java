@@ -1,6 +1,7 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -91,9 +92,12 @@ public sealed interface SafekeeperCommand extends StorageMessage {
             ActorRef<SafekeeperReply> replyTo)
             implements SafekeeperCommand {
 
+        /** A writer has far fewer replication slots than this. */
+        private static final int MOST_FORMER = 1000;
+
         public Attach {
             // A version that knows no stores names none.
-            former = former == null ? List.of() : List.copyOf(former);
+            former = former == null ? List.of() : MessageBounds.last(former, MOST_FORMER);
         }
 
         public boolean isFor(SafekeeperId one) {

@@ -1,6 +1,7 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
@@ -144,5 +145,9 @@ public sealed interface SafekeeperReply extends StorageMessage {
     record Deleted(SafekeeperId safekeeper, TimelineId timeline) implements SafekeeperReply {}
 
     /** The disk failed or its content is damaged (W7): nothing was done, nothing is acknowledged. */
-    record Failed(SafekeeperId safekeeper, TimelineId timeline, String reason) implements SafekeeperReply {}
+    record Failed(SafekeeperId safekeeper, TimelineId timeline, String reason) implements SafekeeperReply {
+        public Failed {
+            reason = MessageBounds.text(reason);
+        }
+    }
 }

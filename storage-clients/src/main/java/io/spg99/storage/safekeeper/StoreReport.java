@@ -1,6 +1,7 @@
 package io.spg99.storage.safekeeper;
 
 import io.spg99.storage.StorageMessage;
+import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.Objects;
 import java.util.Optional;
@@ -51,6 +52,7 @@ public record StoreReport(
     public StoreReport {
         // An earlier release names no group.
         group = Objects.requireNonNullElse(group, SafekeeperGroup.FIRST);
+        waits = MessageBounds.text(waits);
     }
 
     /** A report of the first group that says nothing of the disk. */

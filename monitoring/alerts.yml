@@ -52,6 +52,14 @@ groups:
           summary: A certificate of {{ $labels.node }} expires soon
           description: Connections that check this certificate fail once it has expired.
           runbook_url: operations/alerts.md#spg99certificateexpiring
+      - alert: Spg99ClockWrong
+        expr: max by (job, node) (spg99_health_problems{kind="clock"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of node {{ $labels.node }} is wrong
+          description: The databases on this node give their commits wrong times.
+          runbook_url: operations/alerts.md#spg99clockwrong
       - alert: Spg99ZoneNotRedundant
         expr: max by (job) (spg99_health_problems{kind="zone"}) > 0
         labels:

@@ -62,7 +62,7 @@ class ArchitectureTest {
             new MavenModule(
                     "postgres-runtime",
                     "storage.postgres storage.wal storage.file storage.socket storage.thread storage.tls storage.machine"
-                            + " storage.confinement storage.message",
+                            + " storage.confinement storage.message storage.time",
                     ""),
             new MavenModule(
                     "storage-clients",

@@ -26,9 +26,9 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.HexFormat;
@@ -243,7 +243,7 @@ public final class DevPlatform {
                     warnIfPostgresHomeIsGone();
                     return PostgresBinaries.unpack(postgres.resolve("binaries"));
                 });
-                PlatformPki pki = PlatformPki.open(directory.pki(), Clock.systemUTC());
+                PlatformPki pki = PlatformPki.open(directory.pki(), ClusterClock.CLOCK);
                 List<String> parameters = stock.parameters().isEmpty()
                         ? List.of()
                         : new ServerParameters(binaries.join(), user).choose(stock.parameters(), progress);

@@ -23,12 +23,12 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -279,7 +279,7 @@ public final class ClusterNode {
 
     private Identities identities() throws IOException {
         return file.roles().contains(Role.CONTROL)
-                ? PlatformPki.open(directory.pki(), Clock.systemUTC())
+                ? PlatformPki.open(directory.pki(), ClusterClock.CLOCK)
                 : new IssuedIdentities(directory.pki()).repaired(RoleIdentities.names(file.roles()));
     }
 

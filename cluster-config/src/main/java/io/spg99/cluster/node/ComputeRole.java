@@ -43,8 +43,8 @@ import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.quorum.WalQuorum;
 import io.spg99.storage.quorum.WalQuorumSettings;
 import io.spg99.storage.retention.Collector;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.TimelineId;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -102,7 +102,7 @@ final class ComputeRole {
                 new HistoryClient(discovery.pageservers(), node.system().scheduler());
         node.spawn(histories.follow(), "history-directory");
         this.systemTimeline = node.systemTimeline();
-        this.lags = new StorageLags(Clock.systemUTC(), node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
+        this.lags = new StorageLags(ClusterClock.CLOCK, node.config().getBytes("spg99.pageserver.wal-for-snapshot"));
         lags.bindTo(node.resources().meters());
         double recoveryBound =
                 node.config().getDuration("spg99.compute.recovery-bound").toMillis() / 1000.0;
@@ -218,7 +218,7 @@ final class ComputeRole {
                         lags.quorumReporter(base.timeline().group())),
                 moves.placement(),
                 owner -> ConnectionPools.create(
-                        owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), Clock.systemUTC()),
+                        owner, new PoolsSettings(LEASE_TTL, Duration.ZERO, MAX_GATEWAYS, 1), ClusterClock.CLOCK),
                 new ImageTimelines(
                         storage.images(),
                         storage.builds(),
@@ -229,9 +229,9 @@ final class ComputeRole {
                                 new Collector(
                                         storage.objects(),
                                         config.getDuration("spg99.pageserver.retention"),
-                                        Clock.systemUTC(),
+                                        ClusterClock.CLOCK,
                                         formats::allowsDeletion),
-                                Clock.systemUTC()),
+                                ClusterClock.CLOCK),
                         this::forgetTimeline,
                         node.resources().blocking()),
                 discovery.pageservers(),
@@ -245,7 +245,7 @@ final class ComputeRole {
                 DatabaseTimings.from(config),
                 HandoffTimings.from(config),
                 AutoscalerSettings.from(config),
-                Clock.systemUTC(),
+                ClusterClock.CLOCK,
                 // The system database gets the timeline of the last recovery from its singleton.
                 history(0),
                 moves.placement());

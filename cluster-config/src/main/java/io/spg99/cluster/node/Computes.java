@@ -25,12 +25,12 @@ import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -160,7 +160,7 @@ public final class Computes {
                 // Every server can read the key above, so the Safekeepers do not accept it.
                 new SafekeeperWal(pki.internal(TlsIdentity.MEMBER), objects),
                 blocking,
-                Clock.systemUTC(),
+                ClusterClock.CLOCK,
                 ComputeSettings.at(member.bind(), member.host(), Profile.named("L1", config))
                         .withProfiles(config)
                         .withStartsAtOnce(startsAtOnce(config))

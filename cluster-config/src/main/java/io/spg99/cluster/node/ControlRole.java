@@ -28,13 +28,13 @@ import io.spg99.lifecycle.http.KeyRotation;
 import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.sql.SqlRunner;
 import io.spg99.lifecycle.sql.SqlSettings;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.SteadyClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.security.SecureRandom;
-import java.time.Clock;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -67,7 +67,7 @@ final class ControlRole {
     private final LastingGateway ownGateway;
 
     /** The join tokens that are issued before there is a catalog; {@link #start} moves them there. */
-    private final EarlyTokens earlyTokens = new EarlyTokens(Clock.systemUTC());
+    private final EarlyTokens earlyTokens = new EarlyTokens(ClusterClock.CLOCK);
 
     /** Null until the early or the full API listens. */
     private @Nullable ApiPort api;
@@ -97,8 +97,8 @@ final class ControlRole {
         this.nodes = nodes;
         this.ownGateway = ownGateway;
         this.kubernetes = KubernetesApi.of(node.config(), System.getenv());
-        this.podTokens = kubernetes.map(
-                cluster -> new PodTokens(cluster::signingKeys, cluster.namespace(), InstantSource.system()));
+        this.podTokens =
+                kubernetes.map(cluster -> new PodTokens(cluster::signingKeys, cluster.namespace(), ClusterClock.CLOCK));
     }
 
     /** Serves the part of the API that needs no catalog: Safekeepers must be able to join before there can be one. */
@@ -118,7 +118,7 @@ final class ControlRole {
                 .toCompletableFuture()
                 .join();
         kubernetes
-                .map(cluster -> new TrustPublisher(cluster, node.pki().caCertificate(), InstantSource.system()))
+                .map(cluster -> new TrustPublisher(cluster, node.pki().caCertificate(), SteadyClock.CLOCK))
                 .ifPresent(publisher -> node.repeat(PUBLISH_INTERVAL, () -> publisher.publish(catalog != null)));
     }
 
@@ -148,7 +148,7 @@ final class ControlRole {
                 Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
-        new JobWaker(catalog, databases, system, Clock.systemUTC()).keepRunning();
+        new JobWaker(catalog, databases, system, ClusterClock.CLOCK).keepRunning();
         PatchGate.start(node, catalog, nodes::membersWithout);
         node.spawn(
                 GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");

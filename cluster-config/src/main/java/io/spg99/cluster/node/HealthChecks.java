@@ -22,10 +22,9 @@ import io.spg99.lifecycle.http.ClusterNodes;
 import io.spg99.lifecycle.http.Health;
 import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.object.S3Settings;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -78,10 +77,10 @@ final class HealthChecks {
     /** The checks run until the ActorSystem has ended. */
     void start(ClusterNodes nodes) throws IOException {
         HealthSettings limits = HealthSettings.from(node.config());
-        cluster.ifPresent(result -> result.onStarting(Instant.now()));
+        cluster.ifPresent(result -> result.onStarting(ClusterClock.now()));
         cluster.ifPresent(result -> node.spawn(
                 HealthCollector.create(new HealthCollector.Ports(
-                        () -> view(nodes), result, limits.safekeeperLagBytes(), InstantSource.system())),
+                        () -> view(nodes), result, limits.safekeeperLagBytes(), ClusterClock.CLOCK)),
                 "health-collector"));
         SelfCheck.Subject subject = subject(limits);
         SelfCheck check = new SelfCheck(
@@ -105,7 +104,7 @@ final class HealthChecks {
 
     private void onExamined(SelfCheck.Result result) {
         if (cluster.isEmpty()) {
-            ProblemHistory next = own.next(result.report().faults(), Instant.now());
+            ProblemHistory next = own.next(result.report().allFaults(), ClusterClock.now());
             next.logChanges(own, LOG);
             own = next;
         }

@@ -3,6 +3,7 @@ package io.spg99.cluster.node;
 import com.typesafe.config.ConfigException;
 import io.spg99.lifecycle.catalog.Feature;
 import io.spg99.storage.snapshot.ManifestFormat;
+import io.spg99.storage.time.SteadyClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -54,7 +55,7 @@ final class ManifestFormats implements Supplier<ManifestFormat> {
         }
         Cluster cluster = Cluster.get(node.system());
         ManifestFormats formats = new ManifestFormats(
-                InstantSource.system(),
+                SteadyClock.CLOCK,
                 most,
                 () -> StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
                         .map(Member::getRoles)

@@ -2,7 +2,7 @@ package io.spg99.cluster.node;
 
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.metrics.MeterBook;
-import java.time.Clock;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -27,7 +27,7 @@ final class Metering {
     Metering(Catalog catalog, GatewayRole gateway) {
         this.catalog = catalog;
         this.gateway = gateway;
-        this.usage = new MeterBook(catalog.metrics(), Clock.systemUTC());
+        this.usage = new MeterBook(catalog.metrics(), ClusterClock.CLOCK);
     }
 
     /** Database actors record their usage here, and may do so before {@link #start}. */

@@ -21,10 +21,10 @@ import io.spg99.lifecycle.sibling.MaintenanceLogins;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +88,9 @@ public final class Node {
 
     private final CompletableFuture<Void> superseded = new CompletableFuture<>();
 
+    /** Until this completes, the node does not know whether its clock is right. */
+    private final CompletableFuture<Void> clockCompared;
+
     private volatile boolean toldToStop;
 
     private Node(NodeContext context, NodeJournal journal, LastingGateway processGateway) {
@@ -95,6 +98,7 @@ public final class Node {
         this.settings = context.settings();
         this.system = context.system();
         this.journal = journal;
+        this.clockCompared = ClockWatch.start(system, ClusterClock.OF_PROCESS);
         this.drain = new Drain(context.config());
         this.revocations = Revocations.start(context);
         this.nodes = NodeList.start(context, drain, revocations);
@@ -201,7 +205,7 @@ public final class Node {
                 settings.has(Role.COMPUTE) ? Optional.of(ShardedDatabases.join(system)) : Optional.empty();
         ManifestFormats formats = ManifestFormats.of(context);
         if (settings.has(Role.PAGESERVER)) {
-            PageserverRole.start(context, formats);
+            PageserverRole.start(context, formats, clockCompared::isDone);
         }
         if (settings.has(Role.COMPUTE)) {
             context.resources()
@@ -234,6 +238,7 @@ public final class Node {
         if (journal.isInSystemDatabase()) {
             connectSystemDatabase(compute, wait);
         }
+        wait.until(clockCompared, "Waiting for the other nodes to tell their time.");
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
@@ -278,7 +283,7 @@ public final class Node {
                             RoleIdentities.names(settings.member().roles()),
                             settings.externalHosts(),
                             context.resources().blocking(),
-                            Clock.systemUTC()),
+                            ClusterClock.CLOCK),
                     "certificate-renewal");
             RotationPart.start(context, issued);
         }

@@ -13,9 +13,9 @@ import io.spg99.lifecycle.http.Health.Problem;
 import io.spg99.lifecycle.http.KeyRotation.Status;
 import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.safekeeper.SafekeeperId;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -89,7 +89,7 @@ final class NodeHealth implements Health {
                 databases::describe,
                 () -> catalog.operations().runningWithoutReports(WATCHED_OPERATIONS),
                 checks::onStalls,
-                InstantSource.system());
+                ClusterClock.CLOCK);
         node.spawn(StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")), "stall-watch");
         ActorSystem<?> system = node.system();
         system.scheduler()

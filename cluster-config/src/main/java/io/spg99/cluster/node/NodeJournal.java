@@ -10,12 +10,12 @@ import io.spg99.lifecycle.catalog.CatalogSettings;
 import io.spg99.lifecycle.catalog.MasterKey;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.storage.postgres.PostgresBinaries;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -87,7 +87,7 @@ final class NodeJournal {
                         ? new MasterKey(node.settings().secrets().masterKey(), random)
                         : MasterKey.none(random),
                 random,
-                Clock.systemUTC());
+                ClusterClock.CLOCK);
         node.resources().add(catalog);
         if (node.settings().member().recovery() > 0) {
             // The timelines of a recovery share layers with the former ones.

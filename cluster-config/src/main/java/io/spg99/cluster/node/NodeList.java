@@ -11,9 +11,9 @@ import io.spg99.lifecycle.http.ClusterNodes.NodeStorage;
 import io.spg99.lifecycle.http.ComputeDisk;
 import io.spg99.lifecycle.operation.InstalledBuilds;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ final class NodeList implements ClusterNodes {
                     return records;
                 }),
                 changed -> table = changed,
-                InstantSource.system());
+                ClusterClock.CLOCK);
         this.registry = system.systemActorOf(NodeRegistry.create(stored, ports), NodeRegistry.NAME, Props.empty());
     }
 

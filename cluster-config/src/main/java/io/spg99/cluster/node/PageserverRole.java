@@ -33,12 +33,15 @@ import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.SteadyClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,7 +58,7 @@ final class PageserverRole {
     private PageserverRole() {}
 
     /** Waits until the node's storage is open. */
-    static void start(NodeContext node, ManifestFormats formats) throws IOException {
+    static void start(NodeContext node, ManifestFormats formats, BooleanSupplier clockCompared) throws IOException {
         NodeResources.Storage storage = node.resources().storage();
         Config config = node.config();
         PageserverSettings settings = PageserverSettings.defaults()
@@ -76,7 +79,7 @@ final class PageserverRole {
         Optional<ReadThroughLibrary> library =
                 ReadThroughLibrary.install(storage.binaries().platformLibraries());
         Path postgres = node.settings().postgres();
-        Clock clock = Clock.systemUTC();
+        Clock clock = ClusterClock.CLOCK;
         WalUploader uploader = new WalUploader(
                 objects, identity, formats::allowsDeletion, node.resources().meters(), LineageChunking.of(config));
         PatchConsent consent = new PatchConsent(node.system());
@@ -96,7 +99,7 @@ final class PageserverRole {
                 .keepingFiles(config.getBytes("spg99.pageserver.kept-files-size"));
         SnapshotMaker maker = cache.isPresent() ? new ServingSnapshotMaker(worker, cache.get(), images) : worker;
         SnapshotForSeal snapshots = new SnapshotForSeal(
-                node.spawn(Pageserver.create(settings, maker, clock), "pageserver"),
+                node.spawn(Pageserver.create(settings, maker, SteadyClock.CLOCK), "pageserver"),
                 uploader,
                 node.system().scheduler(),
                 settings.redoDeadline());
@@ -112,7 +115,8 @@ final class PageserverRole {
                 .with(new Preparer(
                         new WriterRules(storage.binaries(), storage.images(), config),
                         config.getDuration("spg99.pageserver.prepare-limit")));
-        Collector collector = new Collector(objects, settings.retention(), clock, formats::allowsDeletion);
+        Collector collector = new Collector(
+                objects, settings.retention(), clock, () -> clockCompared.getAsBoolean() && formats.allowsDeletion());
         SystemTimeline system = node.systemTimeline();
         TimelineDeletion deletion = new TimelineDeletion(system, collector, clock);
         Inspector inspector = new Inspector(

@@ -1,10 +1,12 @@
 package io.spg99.cluster.node;
 
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -110,6 +112,7 @@ public final class PartNode {
                 member,
                 PartGuardian.create(part.name(), part.begin(), listener()),
                 Map.of(Membership.MORE_ROLES, part.moreRoles()));
+        CompletableFuture<Void> unused = ClockWatch.start(begun, ClusterClock.OF_PROCESS);
         if (stopHook != null) {
             stopHook.cancel();
         }

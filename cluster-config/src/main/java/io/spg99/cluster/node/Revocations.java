@@ -5,6 +5,7 @@ import io.spg99.cluster.pki.CertificateRecords;
 import io.spg99.cluster.pki.CertificateRecordsFile;
 import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.FollowedFiles;
 import io.spg99.storage.tls.IdentityKeys;
 import java.io.ByteArrayInputStream;
@@ -17,7 +18,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -91,7 +91,7 @@ final class Revocations {
                     return records;
                 }),
                 () -> leave(system),
-                InstantSource.system());
+                ClusterClock.CLOCK);
         this.registry = system.systemActorOf(
                 CertificateRegistry.create(name, file.read(), ports), "certificate-registry", Props.empty());
     }

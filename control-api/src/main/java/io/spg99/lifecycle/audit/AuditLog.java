@@ -2,9 +2,9 @@ package io.spg99.lifecycle.audit;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.lifecycle.catalog.AuditRows;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,7 +25,7 @@ public final class AuditLog {
     /** Returns the queue that takes the entries. The work ends with the actor system. */
     public static AuditQueue start(ActorSystem<?> system, AuditRows rows, MeterRegistry meters) {
         Duration retention = system.settings().config().getDuration("spg99.lifecycle.audit.retention");
-        AuditQueue queue = new AuditQueue(rows::write, InstantSource.system(), meters);
+        AuditQueue queue = new AuditQueue(rows::write, ClusterClock.CLOCK, meters);
         system.scheduler()
                 .scheduleWithFixedDelay(FLUSH_INTERVAL, FLUSH_INTERVAL, queue::flush, system.executionContext());
         system.scheduler()
@@ -35,7 +35,7 @@ public final class AuditLog {
     }
 
     private static void prune(AuditRows rows, Duration retention) {
-        Instant oldest = retention.isPositive() ? Instant.now().minus(retention) : Instant.EPOCH;
+        Instant oldest = retention.isPositive() ? ClusterClock.now().minus(retention) : Instant.EPOCH;
         rows.prune(oldest, ANONYMOUS_ENTRIES).whenComplete((done, failure) -> {
             if (failure != null) {
                 LOG.debug("cannot delete old entries of the audit log: reason={}", failure.getMessage());

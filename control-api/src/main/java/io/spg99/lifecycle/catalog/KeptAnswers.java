@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.first;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
+import io.spg99.storage.time.ClusterClock;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
@@ -49,7 +50,9 @@ public final class KeptAnswers {
             row -> place(row.get(0), row.get(1)));
 
     /** Selects the rows that a request can still get. Older ones stay until the next request removes them. */
-    static final String UNEXPIRED = "begun_at >= now() - interval '%d seconds'".formatted(KEPT.toSeconds());
+    static String unexpired() {
+        return "begun_at >= '%s'".formatted(ClusterClock.now().minus(KEPT));
+    }
 
     private static final String OF_REQUEST = " WHERE key_id = ? AND idempotency_key = ?";
 

@@ -8,6 +8,7 @@ import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.storage.postgres.LogNames;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,7 +33,7 @@ final class LoginQuery {
             "definition ->> 'login' = 'true' AND starts_with(definition ->> 'password', 'SCRAM-SHA-256$')";
 
     private static final String IS_VALID =
-            "coalesce((definition ->> 'valid_until')::timestamp > now() AT TIME ZONE 'UTC', true)";
+            "coalesce((definition ->> 'valid_until')::timestamp > asked.now AT TIME ZONE 'UTC', true)";
 
     /** The facts about the candidate {@code l} that {@link LoginRules} needs. Only a listed role has addresses. */
     private static final String FACTS = """
@@ -92,14 +93,14 @@ final class LoginQuery {
 
     private static String text(String comparison) {
         return """
-            WITH asked AS NOT MATERIALIZED (SELECT ? AS name, ? AS role, ? AS tenant, ? AS database),
+            WITH asked AS NOT MATERIALIZED (SELECT ? AS name, ? AS role, ? AS tenant, ? AS database, ?::timestamptz AS now),
             candidate AS (
                 SELECT d.id, l.role, l.verifier, l.created_at, NULL::int AS way, NULL AS role_id, NULL::jsonb AS definition,
                        EXISTS (SELECT FROM catalog.shared_role r WHERE r.tenant_id = d.tenant_id AND r.name = l.role
                                AND starts_with(r.id, d.id || '/')) AS has_rival
                 FROM asked JOIN catalog.database d ON d.name = asked.database
                      JOIN catalog.login l ON l.database_id = d.id AND l.role IN (asked.name, asked.role)
-                WHERE coalesce(l.valid_until > now(), true)
+                WHERE coalesce(l.valid_until > asked.now, true)
                 UNION ALL
                 SELECT d.id, r.name, r.definition ->> 'password', greatest(r.created_at, d.created_at), meant.way, r.id,
                        r.definition, EXISTS (SELECT FROM catalog.login WHERE database_id = d.id AND role = r.name)
@@ -124,7 +125,7 @@ final class LoginQuery {
                 SELECT d.tenant_id, l.role, l.verifier, CASE WHEN d.name IS NULL THEN 2 ELSE 1 END, l.created_at
                 FROM asked JOIN catalog.login l ON l.role IN (asked.name, asked.role)
                      JOIN catalog.database d ON d.id = l.database_id
-                WHERE coalesce(l.valid_until > now(), true)
+                WHERE coalesce(l.valid_until > asked.now, true)
                     AND NOT EXISTS (SELECT FROM catalog.branch_password WHERE database_id = d.id))
             (SELECT %9$d AS kind, t.pg_user, t.verifier, p.verifier,
                     EXISTS (SELECT FROM catalog.login WHERE database_id = d.id)
@@ -172,7 +173,8 @@ final class LoginQuery {
                 user,
                 user.substring(0, Math.max(0, dot)),
                 user.substring(dot + 1),
-                database);
+                database,
+                ClusterClock.now());
     }
 
     private static Optional<Tenant> firstMeant(ResultSet rows, String database) throws SQLException {

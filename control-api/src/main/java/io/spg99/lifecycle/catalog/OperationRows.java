@@ -13,11 +13,14 @@ import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.OperationReport;
 import io.spg99.lifecycle.model.Upgraded;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -86,14 +89,14 @@ public final class OperationRows {
     private static final String FORGET = """
             DELETE FROM catalog.operation WHERE id IN (
                 SELECT id FROM catalog.operation
-                WHERE started_at < now() - interval '%1$d days' AND coalesce(ended_at, heard_at) < now() - interval '%1$d days'
-                ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
+                WHERE started_at < ? AND coalesce(ended_at, heard_at) < ?
+                ORDER BY started_at LIMIT 100 FOR UPDATE SKIP LOCKED)""";
 
     /** Only the control nodes of earlier releases write this table. */
     private static final String FORGET_TABLE_RESTORES = """
             DELETE FROM catalog.table_restore WHERE id IN (
-                SELECT id FROM catalog.table_restore WHERE updated_at < now() - interval '%d days'
-                LIMIT 100 FOR UPDATE SKIP LOCKED)""".formatted(KEPT_DAYS);
+                SELECT id FROM catalog.table_restore WHERE updated_at < ?
+                LIMIT 100 FOR UPDATE SKIP LOCKED)""";
 
     private static final String CANCEL =
             "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, losses = '[]', ended_at = now(),"
@@ -139,8 +142,9 @@ public final class OperationRows {
     }
 
     static void forgetOld(Connection connection) throws SQLException {
-        update(connection, FORGET);
-        update(connection, FORGET_TABLE_RESTORES);
+        Instant oldest = ClusterClock.now().minus(Duration.ofDays(KEPT_DAYS));
+        update(connection, FORGET, oldest, oldest);
+        update(connection, FORGET_TABLE_RESTORES, oldest);
     }
 
     /** Cancels what still runs when a database's row is removed. */

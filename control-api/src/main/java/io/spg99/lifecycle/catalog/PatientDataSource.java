@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.catalog;
 
+import io.spg99.storage.time.SteadyClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -29,12 +30,12 @@ public final class PatientDataSource extends PGSimpleDataSource {
 
     @Override
     public Connection getConnection(@Nullable String user, @Nullable String password) throws SQLException {
-        Instant end = Instant.now().plus(LIMIT);
+        Instant end = SteadyClock.CLOCK.instant().plus(LIMIT);
         while (true) {
             try {
                 return super.getConnection(user, password);
             } catch (SQLException e) {
-                if (!isAway(e) || Instant.now().isAfter(end)) {
+                if (!isAway(e) || SteadyClock.CLOCK.instant().isAfter(end)) {
                     throw e;
                 }
                 pause(e);

@@ -68,7 +68,7 @@ public final class PlatformKeyRows {
         long count = 0;
         for (SealedColumn column : SEALED) {
             if (hasTable(connection, column.table())) {
-                String inUse = column.equals(KeptAnswers.SEALED) ? KeptAnswers.UNEXPIRED : ALL_ROWS;
+                String inUse = column.equals(KeptAnswers.SEALED) ? KeptAnswers.unexpired() : ALL_ROWS;
                 count += column.count(connection, inUse, key, false);
             }
         }

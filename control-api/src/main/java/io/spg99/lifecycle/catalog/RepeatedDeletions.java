@@ -3,8 +3,11 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -68,10 +71,11 @@ public final class RepeatedDeletions {
 
     /** Returns the ID of the database that the first attempt of this {@code DROP DATABASE} has found. */
     public CompletionStage<String> beforeDrop(String requestId, String databaseId) {
+        Instant now = ClusterClock.now();
         return sql.one("""
                 WITH old AS (DELETE FROM catalog.sql_drop WHERE request_id IN (
-                    SELECT request_id FROM catalog.sql_drop WHERE begun_at < now() - interval '1 day' FOR UPDATE SKIP LOCKED))
-                INSERT INTO catalog.sql_drop VALUES (?, ?)
-                ON CONFLICT (request_id) DO UPDATE SET begun_at = now() RETURNING database_id""", Queries.TEXT, requestId, databaseId);
+                    SELECT request_id FROM catalog.sql_drop WHERE begun_at < ? FOR UPDATE SKIP LOCKED))
+                INSERT INTO catalog.sql_drop VALUES (?, ?, ?)
+                ON CONFLICT (request_id) DO UPDATE SET begun_at = excluded.begun_at RETURNING database_id""", Queries.TEXT, now.minus(Duration.ofDays(1)), requestId, databaseId, now);
     }
 }

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.Histories;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.GroupMove;
+import io.spg99.storage.time.SteadyClock;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
 import java.time.Instant;
@@ -89,7 +90,7 @@ public final class GroupDrainer extends AbstractBehavior<GroupDrainer.Message> {
     private Instant idleUntil = Instant.MIN;
 
     public static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch) {
-        return create(catalog, histories, watch, InstantSource.system());
+        return create(catalog, histories, watch, SteadyClock.CLOCK);
     }
 
     static Behavior<Message> create(Catalog catalog, Histories histories, GroupWatch watch, InstantSource clock) {

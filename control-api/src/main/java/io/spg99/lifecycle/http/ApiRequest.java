@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.ApiKey;
 import io.spg99.lifecycle.model.ObjectName;
 import io.spg99.lifecycle.operation.Caller;
 import io.spg99.lifecycle.operation.Target;
+import io.spg99.storage.time.ClusterClock;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
@@ -82,7 +83,7 @@ record ApiRequest(
     /** A query parameter that is a point in time, or how long ago. */
     Optional<Instant> time(String name) {
         return query(name)
-                .map(text -> Times.parsePast(text, Instant.now())
+                .map(text -> Times.parsePast(text, ClusterClock.now())
                         .orElseThrow(() -> ApiError.parameter(name, Times.RULE + ", or how long ago, like 2h")));
     }
 

@@ -22,6 +22,7 @@ import io.spg99.lifecycle.operation.Found;
 import io.spg99.lifecycle.operation.Sources;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -120,7 +121,7 @@ final class DiffRoutes {
     }
 
     private static Moment moment(ApiRequest request, String parameter) {
-        return Moments.parse(request.query(parameter).orElse("now"), Instant.now())
+        return Moments.parse(request.query(parameter).orElse("now"), ClusterClock.now())
                 .orElseThrow(() -> ApiError.parameter(parameter, Moments.RULE));
     }
 

@@ -10,9 +10,9 @@ import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -103,7 +103,7 @@ final class DrainRecords {
         String target = drain.target().orElse("");
         if (drain.kind() == Kind.NODE_DRAIN) {
             boolean certain = drain.target().equals(changed)
-                    || drain.startedAt().plus(GOSSIP_TIME).isBefore(Instant.now());
+                    || drain.startedAt().plus(GOSSIP_TIME).isBefore(ClusterClock.now());
             return CompletableFuture.completedStage(nodes.all().stream()
                     .filter(node -> node.name().equals(target))
                     .findFirst()
@@ -143,10 +143,10 @@ final class DrainRecords {
     }
 
     private static LongOperation succeeded(LongOperation drain) {
-        return drain.ended(State.SUCCEEDED, Optional.empty(), Instant.now());
+        return drain.ended(State.SUCCEEDED, Optional.empty(), ClusterClock.now());
     }
 
     private static LongOperation cancelled(LongOperation drain, String why) {
-        return drain.ended(State.CANCELLED, Optional.of(why), Instant.now());
+        return drain.ended(State.CANCELLED, Optional.of(why), ClusterClock.now());
     }
 }

@@ -2,7 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.operation.From;
-import java.time.Instant;
+import io.spg99.storage.time.ClusterClock;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -31,7 +31,7 @@ final class FromField {
     }
 
     static Optional<Moment> moment(JsonBody body, String field) {
-        return body.value(field, text -> Moments.parse(text, Instant.now()), Moments.RULE);
+        return body.value(field, text -> Moments.parse(text, ClusterClock.now()), Moments.RULE);
     }
 
     static Optional<String> reference(String text) {

@@ -60,6 +60,7 @@ public interface Health {
         CLUSTER_FULL,
         CLUSTER_NEARLY_FULL,
         NO_ROOM_FOR_FAILOVER,
+        CLOCK,
         CATALOG,
         SHARD_COORDINATOR,
         DATABASE,

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.operation.Change;
 import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.settings.Durations;
 import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -221,7 +222,7 @@ final class JsonBody {
         shown(field).flatMap(Durations::ambiguity).ifPresent(advice -> {
             throw ApiError.field(field, "is ambiguous: " + advice);
         });
-        Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
+        Instant now = ClusterClock.now().truncatedTo(ChronoUnit.MILLIS);
         String rule = "must be a time in the future like 2099-12-31T09:00:00Z,"
                 + " a duration like \"24h\" or \"in 2 days\", or null for no expiry";
         return value(field, text -> Times.parseFuture(text, now).filter(now::isBefore), rule);

@@ -13,6 +13,7 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Rights;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -131,7 +132,13 @@ record KeyRoutes(ApiServices services, ApiSettings settings) {
         }
         String name = request.body().label("name").orElse("admin");
         Operation event = new Operation(
-                Instant.now(), Operation.KIND, "recoverKey", Optional.empty(), Optional.of(name), "node secret", "api");
+                ClusterClock.now(),
+                Operation.KIND,
+                "recoverKey",
+                Optional.empty(),
+                Optional.of(name),
+                "node secret",
+                "api");
         return services.catalog()
                 .apiKeys()
                 .create(name, Scope.GLOBAL, Optional.empty(), Set.of(Permission.values()), Optional.empty())

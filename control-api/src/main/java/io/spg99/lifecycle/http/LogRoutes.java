@@ -5,6 +5,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.LogRows;
 import io.spg99.lifecycle.operation.Found;
 import io.spg99.storage.thread.Delay;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -108,7 +109,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
         return EventRoutes.lastEvent(request)
                 .map(CompletableFuture::completedStage)
                 .orElseGet(() -> catalog.logs().last(database.id(), since))
-                .thenApply(id -> new Position(id, database, search(request), Instant.now()));
+                .thenApply(id -> new Position(id, database, search(request), ClusterClock.now()));
     }
 
     private CompletionStage<Optional<Pair<Position, ByteString>>> next(Position position) {
@@ -127,7 +128,7 @@ record LogRoutes(Catalog catalog, EventStreams streams) {
     }
 
     private CompletionStage<Optional<Position>> check(Position position) {
-        Instant now = Instant.now();
+        Instant now = ClusterClock.now();
         if (position.checkedAt().plus(CHECK).isAfter(now)) {
             return CompletableFuture.completedStage(Optional.of(position));
         }

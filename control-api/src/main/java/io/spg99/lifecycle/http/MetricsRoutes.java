@@ -4,6 +4,7 @@ import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.MeterRows;
 import io.spg99.lifecycle.metrics.Figure;
 import io.spg99.lifecycle.metrics.Resolution;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,7 +28,7 @@ record MetricsRoutes(Catalog catalog) {
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         String range = request.query("range").orElse(DEFAULT_RANGE);
         Resolution resolution = Resolution.parse(range).orElseThrow(() -> ApiError.parameter("range", Resolution.RULE));
-        Instant to = resolution.end(Instant.now());
+        Instant to = resolution.end(ClusterClock.now());
         Instant from = resolution.begin(to);
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> catalog.metrics()

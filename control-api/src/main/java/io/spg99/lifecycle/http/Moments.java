@@ -2,6 +2,7 @@ package io.spg99.lifecycle.http;
 
 import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.operation.Sources;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -43,7 +44,7 @@ final class Moments {
         return Optional.of(text.strip())
                 .filter(NAME.asMatchPredicate())
                 .filter(name -> !TIME_WORD.matcher(name).matches()
-                        && Times.parsePast(name, Instant.now()).isEmpty());
+                        && Times.parsePast(name, ClusterClock.now()).isEmpty());
     }
 
     static Optional<Lsn> lsn(String text) {

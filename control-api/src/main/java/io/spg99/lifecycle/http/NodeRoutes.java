@@ -11,6 +11,7 @@ import io.spg99.lifecycle.http.NodeAdmission.UnusableRequest;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Rights;
+import io.spg99.storage.time.ClusterClock;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -155,7 +156,7 @@ final class NodeRoutes {
     private CompletionStage<HttpResponse> createToken(ApiRequest request) {
         Optional<ApiKey> key = request.caller();
         Set<String> allowed = roles(request.body());
-        Instant now = Instant.now();
+        Instant now = ClusterClock.now();
         Instant expiresAt = request.body().expiry("expires_at").orElse(now.plus(DEFAULT_LIFE));
         if (expiresAt.isAfter(now.plus(LONGEST_LIFE))) {
             throw ApiError.field(

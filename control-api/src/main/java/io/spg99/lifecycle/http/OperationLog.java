@@ -4,7 +4,7 @@ import io.spg99.lifecycle.catalog.AuditRows.Names;
 import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.operation.Applied.Begun;
-import java.time.Instant;
+import io.spg99.storage.time.ClusterClock;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.http.javadsl.model.AttributeKey;
@@ -47,7 +47,7 @@ record OperationLog(EventRows events, OperationIds names) {
         boolean aboutTenant = route.pattern().equals("/v2/tenants");
         Names found = AuditedRequest.names(request.http());
         add(new Operation(
-                Instant.now(),
+                ClusterClock.now(),
                 Operation.KIND,
                 name,
                 aboutTenant

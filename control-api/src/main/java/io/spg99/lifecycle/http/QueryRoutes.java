@@ -8,6 +8,7 @@ import io.spg99.lifecycle.catalog.StatementRows;
 import io.spg99.lifecycle.database.Databases;
 import io.spg99.lifecycle.database.StatementsSeen;
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,7 +35,7 @@ record QueryRoutes(Catalog catalog, Databases databases) {
         int limit = (int) request.number("limit", DEFAULT_LIMIT, 1, ApiRequest.MAX_LIMIT);
         Optional<Instant> since = request.time("since");
         Optional<Instant> until = request.time("until");
-        if (since.isPresent() && !since.get().isBefore(until.orElseGet(Instant::now))) {
+        if (since.isPresent() && !since.get().isBefore(until.orElseGet(ClusterClock::now))) {
             throw ApiError.parameter("since", until.isPresent() ? "must be before \"until\"" : "must be in the past");
         }
         boolean ofPlatform = request.flag("platform");

@@ -11,8 +11,8 @@ import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.sibling.Refusal;
 import io.spg99.lifecycle.sibling.TenantApi.Action;
 import io.spg99.lifecycle.sibling.TenantApi.Audited;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.SQLException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -30,7 +30,7 @@ record StatementLog(AuditRecorder audit, OperationLog events) {
                 .<CompletionStage<T>>handle((result, failure) -> {
                     if (failure == null) {
                         events.add(new Operation(
-                                Instant.now(),
+                                ClusterClock.now(),
                                 Operation.KIND,
                                 action(statement),
                                 Optional.of(statement.tenant().name()),

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.catalog.UsageRows;
 import io.spg99.lifecycle.catalog.UsageRows.OfDatabase;
 import io.spg99.lifecycle.operation.Rights;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -40,7 +41,7 @@ record UsageRoutes(Catalog catalog) {
 
     private CompletionStage<HttpResponse> get(ApiRequest request) {
         Instant from = request.time("from").orElseGet(catalog.usage()::month).truncatedTo(ChronoUnit.HOURS);
-        Instant to = request.time("to").orElseGet(Instant::now);
+        Instant to = request.time("to").orElseGet(ClusterClock::now);
         Instant end = to.truncatedTo(ChronoUnit.HOURS).equals(to)
                 ? to
                 : to.truncatedTo(ChronoUnit.HOURS).plus(1, ChronoUnit.HOURS);

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredSettings;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -140,7 +141,7 @@ public final class TemporaryBranches {
         }
 
         private Tunables withNewExpiry() {
-            Instant expiry = Instant.now().plus(LIFETIME).truncatedTo(ChronoUnit.SECONDS);
+            Instant expiry = ClusterClock.now().plus(LIFETIME).truncatedTo(ChronoUnit.SECONDS);
             return spec.tunables().with(new Retention(Duration.ZERO, Optional.of(expiry)));
         }
 

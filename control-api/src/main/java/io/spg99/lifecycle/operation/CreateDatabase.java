@@ -17,7 +17,7 @@ import io.spg99.lifecycle.preflight.Action;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.settings.SortOrder;
 import io.spg99.storage.thread.Delay;
-import java.time.Instant;
+import io.spg99.storage.time.ClusterClock;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -208,7 +208,8 @@ final class CreateDatabase {
                                 .toCompletableFuture()
                                 .copy()
                                 .orTimeout(services.waitMillis(), TimeUnit.MILLISECONDS),
-                        new DatabaseReply.Described(DatabaseView.of(spec, Lifecycle.CREATING.word(), Instant.now()))))
+                        new DatabaseReply.Described(
+                                DatabaseView.of(spec, Lifecycle.CREATING.word(), ClusterClock.now()))))
                 .thenCompose(services::applied)
                 .thenApply(applied -> new Created(
                         spec, new Applied(applied.view(), applied.begun().or(() -> creation), Optional.empty()), true));

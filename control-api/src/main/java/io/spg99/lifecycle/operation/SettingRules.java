@@ -21,7 +21,7 @@ import io.spg99.settings.LibraryNames;
 import io.spg99.settings.Rule.Guard;
 import io.spg99.settings.Rule.Trait;
 import io.spg99.settings.ValueType;
-import java.time.Instant;
+import io.spg99.storage.time.ClusterClock;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -135,8 +135,10 @@ record SettingRules(OperationServices services, Optional<ApiKey> apiKey) {
 
     /** Otherwise the request that ends a database's protection would also delete the database. */
     private static Tunables withoutPassedExpiry(DatabaseView before, Tunables after) {
-        boolean passed =
-                after.retention().expiresAt().filter(Instant.now()::isAfter).isPresent();
+        boolean passed = after.retention()
+                .expiresAt()
+                .filter(ClusterClock.now()::isAfter)
+                .isPresent();
         return passed && Protection.isOn(before.more()) && !Protection.isOn(after.more())
                 ? after.with(new Retention(after.retention().history(), Optional.empty()))
                 : after;

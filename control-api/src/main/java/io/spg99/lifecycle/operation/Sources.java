@@ -12,6 +12,7 @@ import io.spg99.lifecycle.model.Operation;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -156,7 +157,7 @@ public record Sources(Catalog catalog, Histories histories) {
     }
 
     private static String advice(DatabaseView database, Moment moment) {
-        if (moment.time().filter(Instant.now()::isBefore).isPresent()) {
+        if (moment.time().filter(ClusterClock.now()::isBefore).isPresent()) {
             return "that time is in the future; add your zone if it is not in UTC, or use \"now\"";
         }
         if (database.history().historyRetention().equals("0")) {

@@ -1,6 +1,7 @@
 package io.spg99.gateway.lease;
 
 import io.spg99.gateway.client.ClientOrigin;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +39,7 @@ public final class GatewayRegistry {
 
         /** A client has started to wait. */
         public Checkout(String databaseId, LeaseHolder holder, int connections, boolean onlyIfAwake) {
-            this(databaseId, holder, connections, onlyIfAwake, Instant.now());
+            this(databaseId, holder, connections, onlyIfAwake, ClusterClock.now());
         }
     }
 

@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.Lease;
 import io.spg99.gateway.lease.LeaseHolder;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +87,7 @@ final class PoolLease {
                             .registry()
                             .tell(new GatewayRegistry.Waiting(context.databaseId(), client)));
             long waited = waiting.longestWaitNanos();
-            Instant since = Instant.now().minusNanos(waited);
+            Instant since = ClusterClock.now().minusNanos(waited);
             context.tell(
                     new GatewayRegistry.Checkout(context.databaseId(), holder, activity.counted(), onlyIfAwake, since));
         }

@@ -90,7 +90,7 @@ final class Diagnosis {
         view.nodes().forEach(node -> memberFault(node).ifPresent(faults::add));
         view.nodes().forEach(node -> drainFault(node).ifPresent(faults::add));
         reports.forEach(received -> silence(received).ifPresent(faults::add));
-        reports.forEach(received -> faults.addAll(received.report().faults()));
+        reports.forEach(received -> faults.addAll(received.report().allFaults()));
         view.stores().forEach(store -> storeFault(store).ifPresent(faults::add));
         for (SafekeeperGroup group : view.groups()) {
             ClusterView.membersOf(group)

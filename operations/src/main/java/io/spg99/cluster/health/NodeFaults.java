@@ -103,6 +103,16 @@ record NodeFaults(String node, HealthSettings settings) {
                 "check its disk, and search the node's log for 'will be reopened later'");
     }
 
+    static Fault wrongClock(String node, long aheadSeconds) {
+        return new Fault(
+                Kind.CLOCK,
+                node,
+                "",
+                "the clock of %s is %d s %s the cluster's time"
+                        .formatted(node, Math.abs(aheadSeconds), aheadSeconds > 0 ? "ahead of" : "behind"),
+                "synchronize the clocks with NTP; until then drain the node, because its databases date their commits by its clock");
+    }
+
     static Fault missingBuild(String node, String build) {
         return new Fault(
                 Kind.POSTGRES_BUILD,

@@ -2,11 +2,13 @@ package io.spg99.cluster.health;
 
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.storage.message.MessageBounds;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
+ * @param clockAheadSeconds see {@link ClusterClock#error}
  */
 public record NodeReport(
         String name,
@@ -32,10 +35,43 @@ public record NodeReport(
         List<Fault> faults,
         Set<String> builds,
         @Nullable Integer landlockAbi,
-        @Nullable Instant backupCopyAt) {
+        @Nullable Instant backupCopyAt,
+        long clockAheadSeconds) {
 
     /** Further faults appear when the first ones are gone. */
     private static final int MOST_FAULTS = 40;
+
+    /** A report of a node whose clock is right. */
+    public NodeReport(
+            String name,
+            long member,
+            Load load,
+            int databases,
+            Storage objectStorage,
+            List<Disk> disks,
+            List<CertificateFigures> certificates,
+            List<String> safekeepers,
+            Lag lag,
+            List<Fault> faults,
+            Set<String> builds,
+            @Nullable Integer landlockAbi,
+            @Nullable Instant backupCopyAt) {
+        this(
+                name,
+                member,
+                load,
+                databases,
+                objectStorage,
+                disks,
+                certificates,
+                safekeepers,
+                lag,
+                faults,
+                builds,
+                landlockAbi,
+                backupCopyAt,
+                0);
+    }
 
     public NodeReport {
         builds = Set.copyOf(Objects.requireNonNullElse(builds, Set.of()));
@@ -99,6 +135,14 @@ public record NodeReport(
                 List.of(),
                 new Lag(Map.of(), 0, 0),
                 List.of(fault));
+    }
+
+    /** A wrong clock travels as a number, because a node of an earlier release cannot read a fault of that kind. */
+    public List<Fault> allFaults() {
+        return clockAheadSeconds == 0
+                ? faults
+                : Stream.concat(faults.stream(), Stream.of(NodeFaults.wrongClock(name, clockAheadSeconds)))
+                        .toList();
     }
 
     boolean hasFigures() {

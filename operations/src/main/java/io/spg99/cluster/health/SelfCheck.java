@@ -4,6 +4,8 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.files.LastCopyFile;
 import io.spg99.lifecycle.http.ClusterFigures.CertificateFigures;
 import io.spg99.storage.postgres.PostgresBuilds;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.SteadyClock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +108,7 @@ public final class SelfCheck implements AutoCloseable {
 
     /** @param results is called on one thread, after each examination */
     public void start(Consumer<Result> results) {
-        Runnable examine = logged(() -> results.accept(examine(Instant.now())));
+        Runnable examine = logged(() -> results.accept(examine(ClusterClock.now())));
         repeat(examining, INTERVAL, examine);
         node.objectStorage()
                 .ifPresent(storage -> repeat(probing, STORAGE_INTERVAL, logged(() -> {
@@ -136,7 +138,7 @@ public final class SelfCheck implements AutoCloseable {
 
     /** Takes a control node's answer to a report that object storage fails here. */
     public void othersUseObjectStorage() {
-        fitness.othersUseObjectStorage(Instant.now());
+        fitness.othersUseObjectStorage(SteadyClock.CLOCK.instant());
     }
 
     Result examine(Instant now) {
@@ -165,9 +167,10 @@ public final class SelfCheck implements AutoCloseable {
                 List.copyOf(faults),
                 node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
                 gauges.landlockAbi(),
-                LastCopyFile.read(node.disks().data()).orElse(null));
+                LastCopyFile.read(node.disks().data()).orElse(null),
+                ClusterClock.OF_PROCESS.error().plusMillis(500).toSeconds());
         gauges.show(report);
-        return new Result(report, fitness.judge(disks, storage, now));
+        return new Result(report, fitness.judge(disks, storage, SteadyClock.CLOCK.instant()));
     }
 
     /** Does not wait. A probe that is running ends within its time limit. */

@@ -1,6 +1,7 @@
 package io.spg99.cluster.pki;
 
 import io.spg99.cluster.files.DurableFiles;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.IdentityKeys;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
@@ -81,7 +81,7 @@ public record CaFiles(Path directory) {
     }
 
     public void createNext() throws IOException {
-        Authority next = PlatformPki.newAuthority(Clock.systemUTC());
+        Authority next = PlatformPki.newAuthority(ClusterClock.CLOCK);
         add(next.certificate(), Optional.of(next));
     }
 

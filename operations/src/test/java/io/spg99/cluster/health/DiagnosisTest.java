@@ -226,4 +226,29 @@ class DiagnosisTest {
                 List.of(),
                 second.next(List.of(), later).next(List.of(member), later).problems());
     }
+
+    @Test
+    void givenAReportOfAWrongClock_thenItsNodeHasAFaultThatTheReportDoesNotCarry() {
+        NodeReport report = new NodeReport(
+                "db2",
+                2,
+                new NodeReport.Load(2, 0.5, 100, 50),
+                0,
+                Storage.OK,
+                List.of(),
+                List.of(),
+                List.of("sk2"),
+                new NodeReport.Lag(Map.of(), 0, 0),
+                List.of(),
+                Set.of(),
+                null,
+                null,
+                -90);
+        reports.put("db2", new Received(report, NOW));
+
+        assertFaults("clock db2");
+        assertEquals(
+                "the clock of db2 is 90 s behind the cluster's time",
+                diagnose().faults().getFirst().message());
+    }
 }

@@ -93,4 +93,14 @@ class LoadWatchTest {
         load(100_000, 0, 0);
         assertTrue(watch.samples().size() <= 61, () -> watch.samples().size() + " samples");
     }
+
+    @Test
+    void givenAClockThatIsSetBack_thenTheSamplesBeginAgain() {
+        load(9000, 0, 0);
+        load(9001, 100, 0);
+        load(2, 200, 0);
+        load(3, 700, 0);
+
+        assertEquals(List.of(0.5), cpus());
+    }
 }

@@ -11,10 +11,10 @@ import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.ManifestFormat;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -47,7 +47,7 @@ public record RepairServers(
                         library,
                         directory,
                         settings,
-                        Clock.systemUTC(),
+                        ClusterClock.CLOCK,
                         format)
                 .withPatches(() -> patches);
     }

@@ -1,0 +1,166 @@
+package io.spg99.cluster.node;
+
+import io.spg99.lifecycle.catalog.Format;
+import io.spg99.storage.time.ClusterClock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.cluster.ClusterEvent.CurrentClusterState;
+import org.apache.pekko.cluster.ClusterEvent.MemberEvent;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.cluster.MemberStatus;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Subscribe;
+
+/**
+ * Runs on every member. It asks a few other members for their time, and gives the answers to the {@link ClusterClock}.
+ * It finds them by their path, because a starting node cannot wait for the receptionist's gossip.
+ */
+final class ClockWatch {
+    private static final String NAME = "clock-watch";
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+    private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
+
+    /** A later answer is dropped, because its delay would look like a difference of the clocks. */
+    private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
+
+    /** With this node's own clock, these outvote two wrong ones. */
+    private static final int MOST_PEERS = 4;
+
+    sealed interface Message {}
+
+    /** @param askedNanos means something only to the asker, who gets it back */
+    record AskTime(long askedNanos, ActorRef<Message> replyTo) implements Message, NodeMessage {}
+
+    record Time(long member, long askedNanos, long epochMillis) implements Message, NodeMessage {}
+
+    private enum Tick implements Message {
+        INSTANCE
+    }
+
+    private final ActorContext<Message> context;
+    private final TimerScheduler<Message> timers;
+    private final Cluster cluster;
+    private final ClusterClock clock;
+    private final CompletableFuture<Void> compared;
+
+    private ClockWatch(
+            ActorContext<Message> context,
+            TimerScheduler<Message> timers,
+            ClusterClock clock,
+            CompletableFuture<Void> compared) {
+        this.context = context;
+        this.timers = timers;
+        this.cluster = Cluster.get(context.getSystem());
+        this.clock = clock;
+        this.compared = compared;
+    }
+
+    /** The result completes when the node has joined, and has the time of two other members or of all that can answer. */
+    static CompletableFuture<Void> start(ActorSystem<?> system, ClusterClock clock) {
+        CompletableFuture<Void> compared = new CompletableFuture<>();
+        Behavior<Message> watch = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
+            Cluster.get(system)
+                    .subscriptions()
+                    .tell(Subscribe.create(
+                            context.messageAdapter(MemberEvent.class, event -> Tick.INSTANCE), MemberEvent.class));
+            return new ClockWatch(context, timers, clock, compared).in(Map.of());
+        }));
+        system.systemActorOf(watch, NAME, Props.empty());
+        return compared;
+    }
+
+    /** @param leads by the UID of the member; see {@link ClusterClock#leadOf} */
+    private Behavior<Message> in(Map<Long, Duration> leads) {
+        return Behaviors.receiveMessage(message -> switch (message) {
+            case AskTime ask -> onAsk(ask);
+            case Time time -> onTime(leads, time);
+            case Tick tick -> onTick(leads);
+        });
+    }
+
+    private Behavior<Message> onAsk(AskTime ask) {
+        ask.replyTo()
+                .tell(new Time(
+                        uid(cluster.selfMember()),
+                        ask.askedNanos(),
+                        clock.machineTime().toEpochMilli()));
+        return Behaviors.same();
+    }
+
+    private Behavior<Message> onTick(Map<Long, Duration> leads) {
+        for (Member peer : peers()) {
+            context.getSystem()
+                    .classicSystem()
+                    .actorSelection(peer.address() + "/system/" + NAME)
+                    .tell(new AskTime(System.nanoTime(), context.getSelf()), Adapter.toClassic(context.getSelf()));
+        }
+        timers.startSingleTimer(Tick.INSTANCE, compared.isDone() ? INTERVAL : FIRST_INTERVAL);
+        return use(leads);
+    }
+
+    private Behavior<Message> onTime(Map<Long, Duration> leads, Time time) {
+        Duration lead = clock.leadOf(Instant.ofEpochMilli(time.epochMillis()));
+        if (System.nanoTime() - time.askedNanos() > ANSWER_LIMIT.toNanos()) {
+            return Behaviors.same();
+        }
+        Map<Long, Duration> next = new HashMap<>(leads);
+        next.put(time.member(), lead);
+        return use(next);
+    }
+
+    /** A node that reaches nobody keeps the clocks that it knows, unless it is the cluster's last member. */
+    private Behavior<Message> use(Map<Long, Duration> leads) {
+        int members = cluster.state().members().size();
+        List<Long> peers = peers().stream().map(ClockWatch::uid).toList();
+        Map<Long, Duration> current = new HashMap<>(leads);
+        current.keySet().retainAll(peers);
+        if (members > 0 && current.size() >= Math.min(2, peers.size())) {
+            if (!current.isEmpty()
+                    || (members == 1 && cluster.selfMember().status().equals(MemberStatus.up()))) {
+                clock.compareWith(current.values());
+            }
+            compared.complete(null);
+        }
+        return in(Map.copyOf(current));
+    }
+
+    /** Nodes on one machine share a clock, so it takes one node of each other machine first. */
+    private List<Member> peers() {
+        CurrentClusterState state = cluster.state();
+        Set<Optional<String>> hosts =
+                new HashSet<>(Set.of(cluster.selfMember().address().getHost()));
+        List<Member> first = new ArrayList<>();
+        List<Member> further = new ArrayList<>();
+        for (Member member : state.getMembers()) {
+            if (member.hasRole(Format.V12.role())
+                    && uid(member) != uid(cluster.selfMember())
+                    && !state.unreachable().contains(member)) {
+                (hosts.add(member.address().getHost()) ? first : further).add(member);
+            }
+        }
+        if (first.size() < 2) {
+            first.addAll(further);
+        }
+        return first.stream().limit(MOST_PEERS).toList();
+    }
+
+    private static long uid(Member member) {
+        return member.uniqueAddress().longUid();
+    }
+}

@@ -1,0 +1,48 @@
+package io.spg99.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.typesafe.config.ConfigFactory;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.SteadyClock;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class ClockWatchTest {
+    @RegisterExtension
+    private final TestMembers members = new TestMembers(ConfigFactory.empty());
+
+    @Test
+    void givenTwoRightNodes_whenOneJoinsWhoseClockIsAhead_thenItHasTheirTimeBeforeItMayWork() throws Exception {
+        List<ActorSystem<Void>> systems = Stream.of(Role.CONTROL, Role.GATEWAY, Role.GATEWAY)
+                .map(role -> members.<Void>begin(role, Behaviors.empty(), Optional.empty()))
+                .toList();
+        systems.forEach(TestMembers::awaitUp);
+        systems.forEach(system -> Awaitility.await("it knows all members")
+                .until(() -> Cluster.get(system).state().members().size() == 3));
+        List<ClusterClock> clocks = Stream.of(0, 0, 90)
+                .map(minutes -> new ClusterClock(
+                        Clock.offset(Clock.systemUTC(), Duration.ofMinutes(minutes)), SteadyClock.CLOCK))
+                .toList();
+
+        List<CompletableFuture<Void>> compared = Stream.of(0, 1, 2)
+                .map(i -> ClockWatch.start(systems.get(i), clocks.get(i)))
+                .toList();
+
+        Awaitility.await("the clocks are compared")
+                .until(() -> compared.stream().allMatch(CompletableFuture::isDone));
+        assertEquals(
+                List.of(0L, 0L, 1L),
+                clocks.stream().map(clock -> clock.error().toHours()).toList());
+    }
+}

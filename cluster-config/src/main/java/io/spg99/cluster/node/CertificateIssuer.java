@@ -4,6 +4,7 @@ import io.spg99.cluster.pki.PlatformPki;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.storage.message.MessageBounds;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -33,14 +34,21 @@ final class CertificateIssuer {
      *
      * @param requests PKCS#10 in PEM, by the name of the identity
      * @param hosts the names by which clients reach the node
+     * @param validSince see {@link PlatformPki#renew}
      */
-    record Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) implements NodeMessage {
+    record Request(
+            Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo, Optional<Instant> validSince)
+            implements NodeMessage {
 
         /** A renewal keeps the hosts of earlier settings, and adds the missing ones at the end. */
         private static final int MOST_HOSTS = 500;
 
         Request {
             hosts = MessageBounds.last(hosts, MOST_HOSTS);
+        }
+
+        Request(Map<String, String> requests, List<String> hosts, ActorRef<Issued> replyTo) {
+            this(requests, hosts, replyTo, Optional.empty());
         }
     }
 
@@ -81,7 +89,11 @@ final class CertificateIssuer {
             for (Map.Entry<String, String> wanted : request.requests().entrySet()) {
                 certificates.put(
                         wanted.getKey(),
-                        authority.issue(wanted.getKey(), request.hosts(), SigningRequest.key(wanted.getValue())));
+                        authority.renew(
+                                wanted.getKey(),
+                                request.hosts(),
+                                SigningRequest.key(wanted.getValue()),
+                                request.validSince().orElse(Instant.MAX)));
             }
         } catch (IOException e) {
             LOG.warn("certificates refused: node={}", node, e);

@@ -3,8 +3,10 @@ package io.spg99.cluster.node;
 import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.pki.SigningRequest;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClockJumps;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,9 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
 
     static final Duration LOOK_EVERY = Duration.ofHours(6);
 
+    /** A jump of the clock can make a certificate invalid, so it is followed by a look within this time. */
+    static final Duration WATCH_CLOCK_EVERY = Duration.ofSeconds(5);
+
     /** A control node that has not heard yet that this one is a member gives no answer: it is asked again then. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
 
@@ -35,12 +40,17 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
 
     private record Issuers(Collection<ActorRef<CertificateIssuer.Request>> there) implements Message {}
 
+    private enum WatchClock implements Message {
+        INSTANCE
+    }
+
     private enum Look implements Message {
         INSTANCE
     }
 
     /** @param requests with keys that are new; none if nothing is due */
-    private record Due(Map<String, SigningRequest> requests, List<String> hosts) implements Message {}
+    private record Due(Map<String, SigningRequest> requests, List<String> hosts, Instant validSince)
+            implements Message {}
 
     /** @param requests that {@code certificates} are for: those of another question have other keys */
     private record Given(Map<String, SigningRequest> requests, Map<String, String> certificates) implements Message {}
@@ -52,6 +62,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
     private final List<String> hosts;
     private final Executor blocking;
     private final Clock clock;
+    private final ClockJumps jumps;
     private Optional<ActorRef<CertificateIssuer.Request>> issuer = Optional.empty();
 
     /**
@@ -63,6 +74,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
             IssuedIdentities identities, Collection<String> names, List<String> hosts, Executor blocking, Clock clock) {
         return Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             timers.startTimerWithFixedDelay(Look.INSTANCE, LOOK_EVERY);
+            timers.startTimerWithFixedDelay(WatchClock.INSTANCE, WATCH_CLOCK_EVERY);
             return new CertificateRenewal(context, identities, names, hosts, blocking, clock);
         }));
     }
@@ -81,6 +93,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
         this.hosts = hosts;
         this.blocking = blocking;
         this.clock = clock;
+        this.jumps = new ClockJumps(clock);
         ActorRef<Receptionist.Listing> listings = context.messageAdapter(
                 Receptionist.Listing.class, listing -> new Issuers(listing.getServiceInstances(CertificateIssuer.KEY)));
         context.getSystem().receptionist().tell(Receptionist.subscribe(CertificateIssuer.KEY, listings));
@@ -101,6 +114,7 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
                 }
             }
             case Look look -> look();
+            case WatchClock watch -> lookAfterJump();
             case Due due -> ask(due);
             case Given given ->
                 pipe(() -> {
@@ -112,12 +126,21 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
         return this;
     }
 
+    /** The issuer's clock may be corrected a little later than this one, so it looks twice. */
+    private void lookAfterJump() {
+        if (jumps.hasJumped()) {
+            look();
+            getContext().scheduleOnce(ANSWER_LIMIT.multipliedBy(3), getContext().getSelf(), Look.INSTANCE);
+        }
+    }
+
     private void look() {
         if (issuer.isPresent()) {
             pipe(() -> new Due(
                     identities.due(names, hosts, clock),
                     Stream.concat(identities.hosts().stream(), identities.lacking(hosts).stream())
-                            .toList()));
+                            .toList(),
+                    identities.validSince()));
         }
     }
 
@@ -131,7 +154,10 @@ final class CertificateRenewal extends AbstractBehavior<CertificateRenewal.Messa
                         issuer.get(),
                         ANSWER_LIMIT,
                         replyTo -> new CertificateIssuer.Request(
-                                SigningRequest.texts(due.requests()), due.hosts(), replyTo),
+                                SigningRequest.texts(due.requests()),
+                                due.hosts(),
+                                replyTo,
+                                Optional.of(due.validSince())),
                         (issued, failure) ->
                                 failure == null ? new Given(due.requests(), issued.certificates()) : Look.INSTANCE);
     }

@@ -1,6 +1,8 @@
 package io.spg99.cluster.node;
 
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.storage.time.ClockJumps;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -15,7 +17,14 @@ final class OwnRenewal {
     private OwnRenewal() {}
 
     static void schedule(NodeContext node, PlatformPki authority) {
-        node.repeat(CertificateRenewal.LOOK_EVERY, () -> renew(authority, node.settings()::externalHosts));
+        Runnable renew = () -> renew(authority, node.settings()::externalHosts);
+        node.repeat(CertificateRenewal.LOOK_EVERY, renew);
+        ClockJumps jumps = new ClockJumps(ClusterClock.CLOCK);
+        node.repeat(CertificateRenewal.WATCH_CLOCK_EVERY, () -> {
+            if (jumps.hasJumped()) {
+                renew.run();
+            }
+        });
     }
 
     /** Throws nothing, because an exception would end the schedule. */

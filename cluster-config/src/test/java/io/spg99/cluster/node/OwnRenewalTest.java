@@ -1,11 +1,20 @@
 package io.spg99.cluster.node;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.cluster.pki.IssuedIdentities;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.cluster.pki.SigningRequest;
+import io.spg99.storage.tls.TlsIdentity;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,5 +26,26 @@ class OwnRenewalTest {
         assertDoesNotThrow(() -> OwnRenewal.renew(authority, () -> {
             throw new IllegalStateException("no hosts");
         }));
+    }
+
+    @Test
+    void givenAnIssuerWhoseClockIsAhead_whenItRenewsAMembersCertificate_thenThatBeginsLikeTheOldOne(@TempDir Path pki)
+            throws IOException {
+        Path file = PlatformPki.open(pki, Clock.systemUTC())
+                .internal(TlsIdentity.MEMBER)
+                .certificate();
+        IssuedIdentities node = new IssuedIdentities(pki);
+        Instant since = node.validSince();
+        Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(400));
+        List<String> names = List.of(TlsIdentity.MEMBER);
+        String request =
+                SigningRequest.texts(node.due(names, ahead)).values().iterator().next();
+
+        Files.writeString(
+                file,
+                PlatformPki.open(pki, ahead).renew(TlsIdentity.MEMBER, List.of(), SigningRequest.key(request), since));
+
+        assertEquals(since, node.validSince());
+        assertEquals(Map.of(), node.due(names, ahead));
     }
 }

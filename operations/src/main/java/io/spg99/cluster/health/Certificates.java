@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -48,12 +50,27 @@ public final class Certificates {
     /** Blocks. It leaves out a file that cannot be read, because the node goes on with what it has loaded. */
     List<CertificateFigures> read() {
         List<CertificateFigures> found = new ArrayList<>();
-        firstEnd(CA, chain(pki.resolve(PlatformPki.CA))).ifPresent(found::add);
-        for (String name : names) {
-            firstEnd(name, chain(PlatformPki.files(pki, name).certificate())).ifPresent(found::add);
-        }
-        firstEnd(OPERATOR, operatorsChain()).ifPresent(found::add);
+        all().forEach((name, chain) -> firstEnd(name, chain).ifPresent(found::add));
         return List.copyOf(found);
+    }
+
+    /** Returns the beginning of each certificate that is not valid yet, by its name. Blocks. */
+    Map<String, Instant> notValidYet(Instant now) {
+        Map<String, Instant> found = new LinkedHashMap<>();
+        all().forEach((name, chain) -> chain.stream()
+                .map(certificate ->
+                        ((X509Certificate) certificate).getNotBefore().toInstant())
+                .filter(now::isBefore)
+                .forEach(begin -> found.put(name, begin)));
+        return found;
+    }
+
+    private Map<String, List<? extends Certificate>> all() {
+        Map<String, List<? extends Certificate>> all = new LinkedHashMap<>();
+        all.put(CA, chain(pki.resolve(PlatformPki.CA)));
+        names.forEach(name -> all.put(name, chain(PlatformPki.files(pki, name).certificate())));
+        all.put(OPERATOR, operatorsChain());
+        return all;
     }
 
     private static Optional<CertificateFigures> firstEnd(String name, List<? extends Certificate> certificates) {

@@ -61,11 +61,7 @@ record NodeFaults(String node, HealthSettings settings) {
         if (now.plus(settings.certificateWarning()).isBefore(end)) {
             return Optional.empty();
         }
-        String fix = switch (certificate.name()) {
-            case Certificates.CA -> "replace the platform's CA with 'spg99 rotate ca'";
-            case Certificates.OPERATOR -> "replace the files of spg99.tls; the node loads them without a restart";
-            default -> "restart the node, which renews it; after its end, run 'spg99 join' there again";
-        };
+        String fix = replacement(certificate.name());
         return Optional.of(new Fault(
                 Kind.CERTIFICATE,
                 node,
@@ -77,6 +73,23 @@ record NodeFaults(String node, HealthSettings settings) {
                                 now.isAfter(end) ? "expired" : "expires",
                                 end.truncatedTo(ChronoUnit.SECONDS)),
                 fix));
+    }
+
+    Fault ofFutureCertificate(String name, Instant begin) {
+        return new Fault(
+                Kind.CERTIFICATE,
+                node,
+                name,
+                "the %s certificate of %s is not valid before %s".formatted(name, node, begin),
+                "correct the clock if it is wrong; otherwise " + replacement(name));
+    }
+
+    private static String replacement(String certificate) {
+        return switch (certificate) {
+            case Certificates.CA -> "replace the platform's CA with 'spg99 rotate ca'";
+            case Certificates.OPERATOR -> "replace the files of spg99.tls; the node loads them without a restart";
+            default -> "restart the node, which renews it; after its end, run 'spg99 join' there again";
+        };
     }
 
     /** The cause can quote an error code of the server, so its length and characters are limited. */

@@ -153,6 +153,9 @@ public final class SelfCheck implements AutoCloseable {
         long cacheGrowth = gauges.cacheGrowthBytes();
         disks.forEach(disk -> judge.ofCacheShares(disk, cacheGrowth).ifPresent(faults::add));
         certificates.forEach(certificate -> judge.of(certificate, now).ifPresent(faults::add));
+        node.certificates()
+                .notValidYet(now)
+                .forEach((name, begin) -> faults.add(judge.ofFutureCertificate(name, begin)));
         node.builds().get().map(judge::of).ifPresent(faults::addAll);
         NodeReport report = new NodeReport(
                 node.name(),

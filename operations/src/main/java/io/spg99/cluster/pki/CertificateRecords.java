@@ -3,6 +3,7 @@ package io.spg99.cluster.pki;
 import io.spg99.storage.tls.RevokedSerials;
 import java.math.BigInteger;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -26,6 +27,9 @@ import java.util.stream.Stream;
 public record CertificateRecords(Map<BigInteger, Holding> certificates, Map<String, Long> removals) {
 
     public static final CertificateRecords EMPTY = new CertificateRecords(Map.of(), Map.of());
+
+    /** A revocation outlasts its certificate by this much. A clock that was ahead would otherwise undo it. */
+    private static final Duration REVOKED_KEPT = Duration.ofDays(3650);
 
     /** @param since a removal of the node at this time or later revokes the certificate */
     public record Holding(String node, long since, long expires, boolean revoked) {
@@ -133,7 +137,7 @@ public record CertificateRecords(Map<BigInteger, Holding> certificates, Map<Stri
 
     public CertificateRecords withoutExpired(long now) {
         Map<BigInteger, Holding> held = new TreeMap<>(certificates);
-        held.values().removeIf(one -> one.expires() < now);
+        held.values().removeIf(one -> one.expires() < now - (one.revoked() ? REVOKED_KEPT.toMillis() : 0));
         return new CertificateRecords(held, removals);
     }
 

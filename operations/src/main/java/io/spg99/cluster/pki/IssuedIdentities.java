@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,11 @@ public record IssuedIdentities(Path directory) implements Identities {
             }
         }
         return due;
+    }
+
+    /** Returns the beginning of the certificate with which this node joins the cluster. */
+    public Instant validSince() throws IOException {
+        return PlatformPki.validSince(identity(TlsIdentity.MEMBER).certificate());
     }
 
     /** Returns those of the hosts that the certificate for clients is not valid for. */

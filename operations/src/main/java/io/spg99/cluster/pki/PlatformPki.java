@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -67,6 +68,9 @@ public final class PlatformPki implements Identities {
 
     /** A certificate is valid from before it was issued, because the clocks of the nodes need not agree. */
     private static final Duration BACKDATING = Duration.ofHours(1);
+
+    /** Clients keep the CA's certificate, so it must be valid even if a clock that was ahead has created it. */
+    private static final Instant LATEST_CA_START = Instant.parse("2020-01-01T00:00:00Z");
 
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final ReentrantLock THREADS = new ReentrantLock();
@@ -110,7 +114,7 @@ public final class PlatformPki implements Identities {
             KeyPair pair = EcKeys.pair();
             // A number of its own tells the authorities of different installations apart in a trust store.
             X500Name name = new X500Name(CA_NAME + "%08x".formatted(RANDOM.nextInt()));
-            X509v3CertificateBuilder builder = builder(name, name, pair.getPublic(), clock, CA_DAYS)
+            X509v3CertificateBuilder builder = builder(name, name, pair.getPublic(), clock, LATEST_CA_START, CA_DAYS)
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             return new Authority(sign(builder, pair.getPrivate()), pair.getPrivate());
@@ -219,9 +223,18 @@ public final class PlatformPki implements Identities {
      * @return PEM
      */
     public String issue(String name, List<String> hosts, PublicKey key) throws IOException {
+        return renew(name, hosts, key, Instant.MAX);
+    }
+
+    /**
+     * Like {@link #issue}, but the certificate begins when the one that it replaces did. A node could not connect to ask
+     * for another if a clock that was ahead had set the beginning. The certificate for clients is an exception, because
+     * some of them refuse a long validity.
+     */
+    public String renew(String name, List<String> hosts, PublicKey key, Instant validSince) throws IOException {
         Subject subject = name.equals(GATEWAY_SERVER) ? Subject.gatewayServer(hosts) : Subject.internal(name);
         try {
-            return Pem.text(certificate(subject, key));
+            return Pem.text(certificate(subject, key, name.equals(GATEWAY_SERVER) ? Instant.MAX : validSince));
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("cannot issue a certificate: name=" + name, e);
         }
@@ -269,7 +282,7 @@ public final class PlatformPki implements Identities {
             return alone(directory, () -> {
                 if (!isCurrent(identity.certificate(), subject.names())) {
                     KeyPair pair = EcKeys.pair();
-                    write(identity, pair.getPrivate(), Pem.text(certificate(subject, pair.getPublic())));
+                    write(identity, pair.getPrivate(), Pem.text(certificate(subject, pair.getPublic(), Instant.MAX)));
                 }
                 return identity;
             });
@@ -289,8 +302,11 @@ public final class PlatformPki implements Identities {
                         .containsAll(names.stream().map(PlatformPki::normalized).toList());
     }
 
+    /** A certificate that is not valid yet was issued by a clock that was ahead. */
     private static boolean isDue(X509Certificate issued, Clock clock) {
-        return !clock.instant().isBefore(issued.getNotAfter().toInstant().minus(Duration.ofDays(RENEW_DAYS)));
+        Instant now = clock.instant();
+        return now.isBefore(issued.getNotBefore().toInstant())
+                || !now.isBefore(issued.getNotAfter().toInstant().minus(Duration.ofDays(RENEW_DAYS)));
     }
 
     static Instant issuedAt(X509Certificate issued) {
@@ -314,6 +330,14 @@ public final class PlatformPki implements Identities {
         }
     }
 
+    static Instant validSince(Path certificate) throws IOException {
+        try {
+            return readCertificate(certificate).getNotBefore().toInstant();
+        } catch (GeneralSecurityException e) {
+            throw new IOException("no certificate: file=" + certificate, e);
+        }
+    }
+
     /** Names and addresses of whom it is for. */
     static List<String> issuedFor(Path certificate) throws IOException {
         try {
@@ -323,7 +347,7 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    private X509Certificate certificate(Subject subject, PublicKey key)
+    private X509Certificate certificate(Subject subject, PublicKey key, Instant latestStart)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         GeneralName[] alternatives = subject.names().stream()
                 .map(name -> new GeneralName(isAddress(name) ? GeneralName.iPAddress : GeneralName.dNSName, name))
@@ -332,7 +356,7 @@ public final class PlatformPki implements Identities {
         X500Name signer =
                 X500Name.getInstance(ca.certificate().getSubjectX500Principal().getEncoded());
         X509v3CertificateBuilder builder = builder(
-                        signer, new X500Name("CN=" + subject.commonName()), key, clock, CERTIFICATE_DAYS)
+                        signer, new X500Name("CN=" + subject.commonName()), key, clock, latestStart, CERTIFICATE_DAYS)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                 .addExtension(
@@ -386,13 +410,13 @@ public final class PlatformPki implements Identities {
     }
 
     private static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Clock clock, int days)
+            X500Name issuer, X500Name subject, PublicKey key, Clock clock, Instant latestStart, int days)
             throws CertIOException, GeneralSecurityException {
         Instant now = clock.instant();
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(127, RANDOM),
-                        Date.from(now.minus(BACKDATING)),
+                        Date.from(Collections.min(List.of(now.minus(BACKDATING), latestStart))),
                         Date.from(now.plus(Duration.ofDays(days))),
                         subject,
                         key)

@@ -19,7 +19,9 @@ import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -171,5 +173,20 @@ class SelfCheckTest {
         Files.writeString(data.resolve("stat"), "cpu  920 0 5 170 5 0 0 0 20 0\n");
         NodeReport.Load load = machine.measure();
         assertEquals(new NodeReport.Load(load.cpus(), 0.25, 8192, 2048), load);
+    }
+
+    @Test
+    void givenCertificatesOfAClockThatWasAhead_whenItIsCorrected_thenTheCaIsValidAndTheOthersAreReportedUntilRenewed()
+            throws IOException {
+        List<String> names = List.of(PlatformPki.GATEWAY_SERVER);
+        PlatformPki.open(data, Clock.offset(Clock.systemUTC(), Duration.ofDays(400)))
+                .gatewayServer(List.of());
+        assertEquals(
+                Set.copyOf(names),
+                new Certificates(data, names, Optional.empty()).notValidYet(now).keySet());
+
+        PlatformPki.open(data, Clock.systemUTC()).renewDue(names, List.of());
+
+        assertEquals(Map.of(), new Certificates(data, names, Optional.empty()).notValidYet(now));
     }
 }

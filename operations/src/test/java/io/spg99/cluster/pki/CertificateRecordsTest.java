@@ -17,6 +17,7 @@ import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
@@ -240,5 +241,16 @@ class CertificateRecordsTest {
         }
         assertEquals(Optional.empty(), SigningRequest.node(SigningRequest.make().text()));
         assertEquals(Optional.empty(), SigningRequest.node("no request"));
+    }
+
+    @Test
+    void aClockThatIsYearsAheadUndoesNoRevocation() {
+        CertificateRecords revoked = new CertificateRecords(
+                Map.of(BigInteger.ONE, new CertificateRecords.Holding("db1", 0, 1000, true)), Map.of());
+
+        assertEquals(revoked, revoked.withoutExpired(Duration.ofDays(3000).toMillis()));
+        assertEquals(
+                CertificateRecords.EMPTY,
+                revoked.withoutExpired(Duration.ofDays(4000).toMillis()));
     }
 }

@@ -20,6 +20,11 @@ public final class CronExtension {
         return Map.of(NAME + ".control", read(NAME + ".control"), NAME + "--1.6.sql", script);
     }
 
+    /** Returns the statements that bring the extension of an earlier release up to date. */
+    static String update() {
+        return read("scheduler.sql");
+    }
+
     private static String read(String name) {
         return ClassPathText.read(CronExtension.class, name);
     }

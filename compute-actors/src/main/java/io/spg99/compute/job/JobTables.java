@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.spg99.compute.log.ShownText;
 import io.spg99.storage.agent.QuietSession;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -48,6 +49,9 @@ public record JobTables(Path socket, String database, String tenantRole) {
 
     private static final String OWNER = MARK + "SELECT " + hexOf("pg_catalog.pg_get_userbyid(extowner)")
             + " FROM pg_catalog.pg_extension WHERE extname = '" + CronExtension.NAME + "'";
+
+    private static final String IS_UP_TO_DATE = MARK
+            + "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('cron.job_plan') AND attname = 'planned_at'";
 
     private static final String MAY_BECOME = MARK + """
             SELECT rolcanlogin, NOT rolsuper AND pg_catalog.pg_has_role(SESSION_USER, oid, 'SET')
@@ -111,6 +115,10 @@ public record JobTables(Path socket, String database, String tenantRole) {
     }
 
     private static State poll(QuietSession session, Request request) throws IOException {
+        if (session.run(IS_UP_TO_DATE, RESULT_BYTES).orThrow().isEmpty()) {
+            // A lock or an event trigger can refuse this. The jobs then run as before, and the next poll tries again.
+            session.run(MARK + CronExtension.update(), RESULT_BYTES);
+        }
         List<List<String>> rows = session.run(statements(request), RESULT_BYTES).orThrow();
         try {
             List<JobRun> claimed = new ArrayList<>();
@@ -157,7 +165,10 @@ public record JobTables(Path socket, String database, String tenantRole) {
 
     private static String statements(Request request) {
         String now = literal(request.now());
-        String since = literal(request.claimSince().orElse(Instant.EPOCH));
+        // The database may have been created, or its jobs turned on, by a clock that was ahead.
+        String since = literal(request.claimSince()
+                .filter(time -> !ClusterClock.isAhead(time, request.now()))
+                .orElse(Instant.EPOCH));
         List<String> all = new ArrayList<>();
         request.ended()
                 .forEach((run, outcome) -> all.add("SELECT cron.record_run(%d, nullif(%d, 0), '%s', %s, %s)"

@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -316,5 +318,71 @@ class JobTablesTest {
         sql("TRUNCATE cron.job_run_details");
         now = at("00:00:40");
         assertEquals(Optional.empty(), poll().nextFree());
+    }
+
+    private List<Instant> runAt(String time) throws IOException {
+        List<Instant> claimed = claimAt(time);
+        finishRuns();
+        return claimed;
+    }
+
+    @Test
+    void givenRunsOfAClockThatWasAhead_whenItIsCorrected_thenJobsRunAtOnceAndNoTimeRunsTwice() throws IOException {
+        sql("SELECT cron.schedule('0 * * * *', 'DELETE FROM cron.job_run_details')");
+        poll();
+        assertEquals(List.of(at("01:00:00")), runAt("03:30:00"));
+        assertEquals(List.of(at("04:00:00")), runAt("04:00:00"));
+        assertEquals(List.of(at("05:00:00")), runAt("05:00:00"));
+        onSince = at("03:30:00");
+
+        List<Instant> claimed = new ArrayList<>(runAt("00:30:00"));
+        for (int hour = 1; hour <= 7; hour++) {
+            claimed.addAll(runAt("0" + hour + ":00:00"));
+        }
+
+        assertEquals(List.of(at("02:00:00"), at("03:00:00"), at("06:00:00"), at("07:00:00")), claimed);
+    }
+
+    @Test
+    void givenAClockThatWasBehind_whenItIsCorrected_thenNoRunIsMadeUp() throws IOException {
+        sql("SELECT cron.schedule('0 * * * *', 'SELECT')");
+        runAt("09:10:00");
+        runAt("02:10:00");
+
+        assertEquals(List.of(), runAt("09:11:00"));
+        assertEquals(List.of(at("10:00:00")), runAt("10:00:00"));
+    }
+
+    @Test
+    void givenAJobThatIsAlwaysLate_whenItRunsOften_thenWhatIsKeptOfItsRunsIsBounded() throws IOException {
+        sql("SELECT cron.schedule('1 second', 'SELECT')");
+        poll();
+        for (int minute = 10; minute < 45; minute++) {
+            assertEquals(1, runAt("00:" + minute + ":00").size());
+        }
+
+        assertEquals("32", sql("SELECT count(*) FROM cron.job_plan, unnest(ran)"));
+    }
+
+    @Test
+    void givenThePlanOfAnEarlierReleaseThatWaitsForAWrongDate_whenPolled_thenItIsUpdatedAndTheJobRuns()
+            throws IOException {
+        Instant hour = Instant.now().truncatedTo(ChronoUnit.HOURS);
+        sql("SELECT cron.schedule('0 * * * *', 'SELECT')");
+        List<Instant> claimed = new ArrayList<>();
+        for (int hours : List.of(0, 3, 4, 0, 1, 2, 3, 4, 5)) {
+            now = hour.plus(Duration.ofHours(hours));
+            if (hours == 0 && !claimed.isEmpty()) {
+                assertEquals("", sql("ALTER TABLE cron.job_plan DROP planned_at, DROP ran"));
+            }
+            poll().claimed().forEach(run -> claimed.add(run.dueAt()));
+            finishRuns();
+        }
+
+        assertEquals(
+                List.of(1L, 4L, 2L, 3L, 5L),
+                claimed.stream()
+                        .map(due -> Duration.between(hour, due).toHours())
+                        .toList());
     }
 }

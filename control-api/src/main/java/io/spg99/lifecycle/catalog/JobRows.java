@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.Queries.TEXT;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.JobSetting;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -30,9 +31,11 @@ public final class JobRows {
 
     /** No database has jobs before the catalog has their format, and an older node would not understand the request. */
     private static final String MARK_DUE = """
-            INSERT INTO catalog.job_time AS t (database_id, due_at) SELECT id, ? FROM catalog.database
+            INSERT INTO catalog.job_time AS t (database_id, due_at, saved_at)
+            SELECT id, at, at FROM catalog.database, (SELECT ?::timestamptz AS at) now
             WHERE id = ? AND EXISTS (SELECT FROM catalog.migration WHERE version >= %d)
-            ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at), retry_at = NULL""".formatted(Feature.JOBS.format().catalogVersion());
+            ON CONFLICT (database_id) DO UPDATE SET due_at = least(t.due_at, excluded.due_at), retry_at = NULL,
+                saved_at = greatest(t.saved_at, excluded.saved_at)""".formatted(Feature.JOBS.format().catalogVersion());
 
     record Due(String databaseId, Instant at) {}
 
@@ -46,28 +49,31 @@ public final class JobRows {
 
     CompletionStage<Done> save(String databaseId, int generation, long report, Optional<Instant> time) {
         return sql.update("""
-                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report)
-                SELECT id, nullif(?, '')::timestamptz, ?, ? FROM catalog.database WHERE id = ?
+                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report, saved_at)
+                SELECT id, nullif(?, '')::timestamptz, ?, ?, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE
-                SET due_at = excluded.due_at, retry_at = NULL, generation = excluded.generation, report = excluded.report
-                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", time.map(Instant::toString).orElse(""), generation, report, databaseId);
+                SET due_at = excluded.due_at, retry_at = NULL, generation = excluded.generation, report = excluded.report,
+                    saved_at = excluded.saved_at
+                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", time.map(Instant::toString).orElse(""), generation, report, clock.instant(), databaseId);
     }
 
     /** The jobs count as due. The pause before the next wake is as long as they have been, and at most an hour. */
     CompletionStage<Done> markUnreadable(String databaseId, int generation, long report) {
         return sql.update("""
-                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report)
-                SELECT id, ?, ?, ? FROM catalog.database WHERE id = ?
+                INSERT INTO catalog.job_time AS t (database_id, due_at, generation, report, saved_at)
+                SELECT id, ?, ?, ?, ? FROM catalog.database WHERE id = ?
                 ON CONFLICT (database_id) DO UPDATE
                 SET due_at = least(t.due_at, excluded.due_at), generation = excluded.generation, report = excluded.report,
+                    saved_at = excluded.saved_at,
                     retry_at = excluded.due_at + least(excluded.due_at - least(t.due_at, excluded.due_at), '1 hour')
-                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", thisMinute(), generation, report, databaseId);
+                WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", thisMinute(), generation, report, clock.instant(), databaseId);
     }
 
     CompletionStage<Done> markInDoubt(String databaseId, int generation) {
         return sql.update(
-                "UPDATE catalog.job_time SET due_at = least(due_at, ?), generation = ?, report = ?"
+                "UPDATE catalog.job_time SET due_at = least(due_at, ?), saved_at = greatest(saved_at, ?), generation = ?, report = ?"
                         + " WHERE database_id = ? AND generation <= ?",
+                thisMinute(),
                 thisMinute(),
                 generation,
                 Long.MAX_VALUE,
@@ -78,6 +84,15 @@ public final class JobRows {
     /** Call this before jobs are turned on. Only a writer can then tell whether there are any. */
     public CompletionStage<Done> markDue(String databaseId) {
         return sql.update(MARK_DUE, thisMinute(), databaseId);
+    }
+
+    /** Makes the databases due whose time was saved by a clock that was ahead. Their writers then plan again. */
+    CompletionStage<Done> markSavedInFuture() {
+        return sql.update(
+                "UPDATE catalog.job_time SET due_at = least(due_at, ?), retry_at = NULL, saved_at = NULL"
+                        + " WHERE saved_at > ? AND due_at IS NOT NULL",
+                thisMinute(),
+                clock.instant().plus(ClusterClock.TOLERANCE));
     }
 
     /** A copy that begins with its jobs on must look for them. */

@@ -53,13 +53,20 @@ public final class JobWaker {
             }
             Duration pause =
                     failure == null ? Duration.between(clock.instant(), next).plusMillis(1) : AFTER_FAILURE;
+            // A longer pause means that the clock was set back during the round.
             system.scheduler()
                     .scheduleOnce(
-                            pause.isNegative() ? Duration.ZERO : pause, this::keepRunning, system.executionContext());
+                            pause.isNegative() || pause.toMinutes() > 1 ? Duration.ZERO : pause,
+                            this::keepRunning,
+                            system.executionContext());
         });
     }
 
     CompletionStage<Done> run() {
+        return rows.markSavedInFuture().thenCompose(done -> tellAllDue());
+    }
+
+    private CompletionStage<Done> tellAllDue() {
         return Source.<JobRows.Due, List<JobRows.Due>>unfoldAsync(
                         new JobRows.Due("", Instant.EPOCH),
                         after -> rows.due(after, PORTION)

@@ -11,3 +11,15 @@ CREATE TABLE IF NOT EXISTS catalog.job_time (
 );
 
 CREATE INDEX IF NOT EXISTS job_time_due ON catalog.job_time (due_at, database_id);
+
+-- When the time was saved. If that is in the future, the clock was ahead, and the jobs must be planned again.
+DO $$
+BEGIN
+    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.job_time'::regclass AND attname = 'saved_at') THEN
+        ALTER TABLE catalog.job_time ADD COLUMN saved_at timestamptz;
+        UPDATE catalog.job_time t SET saved_at = greatest(
+            (SELECT max(at) FROM catalog.wake WHERE database_id = t.database_id),
+            (SELECT max(hour) FROM catalog.usage WHERE database_id = t.database_id));
+        CREATE INDEX job_time_saved ON catalog.job_time (saved_at);
+    END IF;
+END $$;

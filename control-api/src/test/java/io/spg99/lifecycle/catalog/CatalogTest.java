@@ -979,4 +979,23 @@ class CatalogTest {
                 get(catalog.databases().list(tenant.id(), Optional.empty(), 20, 0))
                         .total());
     }
+
+@Test
+void givenAJobTimeThatWasSavedByAClockThatWasAhead_whenItIsCorrected_thenOnlyThatDatabaseIsDue() throws SQLException {
+Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+DatabaseRows rows = catalog.databases();
+DatabaseSpec right = spec(tenant, "right");
+DatabaseSpec wrong = spec(tenant, "wrong");
+List.of(right, wrong).forEach(spec -> get(rows.add(spec)));
+Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(30));
+Optional<Instant> next = Optional.of(ahead.instant().plusSeconds(60));
+get(rows.nextJob(right.databaseId(), 2, 1, next));
+try (Catalog early = Catalog.open(settings(Duration.ZERO), new MasterKey(key, RANDOM), RANDOM, ahead)) {
+get(early.databases().nextJob(wrong.databaseId(), 2, 1, next));
+}
+
+get(rows.jobs().markSavedInFuture());
+
+assertEquals(List.of(wrong.databaseId()), get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream().map(JobRows.Due::databaseId).toList());
+}
 }

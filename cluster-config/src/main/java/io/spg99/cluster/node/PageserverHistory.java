@@ -19,6 +19,7 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
@@ -56,7 +57,7 @@ record PageserverHistory(
             throw new IOException(refusal.get());
         }
         snapshots.await(request);
-        return sealer.seal(request);
+        return sealer.seal(reader.resolve(request, ClusterClock.now()));
     }
 
     @Override

@@ -11,8 +11,15 @@ import java.util.Optional;
  * @param end where the archive ends
  * @param lastCommitAt the time of the latest commit; empty if there was none, or it is not known
  * @param notable the newest first
+ * @param setBackTo the earliest time to which the commit times go back; empty if they are in order
  */
-public record Commits(Lsn end, Optional<Instant> lastCommitAt, List<NotableCommit> notable) {
+public record Commits(
+        Lsn end, Optional<Instant> lastCommitAt, List<NotableCommit> notable, Optional<Instant> setBackTo) {
+
+    /** Of commits whose times are in order. */
+    public Commits(Lsn end, Optional<Instant> lastCommitAt, List<NotableCommit> notable) {
+        this(end, lastCommitAt, notable, Optional.empty());
+    }
 
     public Commits {
         notable = List.copyOf(notable);

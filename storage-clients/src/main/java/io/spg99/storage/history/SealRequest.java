@@ -201,4 +201,10 @@ public record SealRequest(
             return this == BRANCH || this == BRANCH_WITH_PASSWORDS || this == COPY_OF_TEMPLATE;
         }
     }
+
+    public SealRequest withCut(Cut other) {
+        return new SealRequest(
+                timeline, image, source, other, notBefore, contents, owner, build, prepare, passwords, shared,
+                libraries);
+    }
 }

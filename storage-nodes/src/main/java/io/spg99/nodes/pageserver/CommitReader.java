@@ -4,12 +4,17 @@ import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.NotableCommit;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.ArchiveEnd;
+import io.spg99.storage.safekeeper.DamagedWalException;
+import io.spg99.storage.safekeeper.MissingWalException;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.CommitSummaries;
 import io.spg99.storage.snapshot.CommitSummary;
+import io.spg99.storage.snapshot.Origin;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Parallel;
 import io.spg99.storage.wal.Lsn;
@@ -17,6 +22,7 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.NavigableMap;
@@ -51,6 +57,49 @@ public final class CommitReader {
         return cuts.find(base, since);
     }
 
+    /**
+     * Replaces the time of a request by an LSN, if a wrong clock has dated commits of its source.
+     *
+     * @throws SealRefusedException if the time is ambiguous
+     */
+    public SealRequest resolve(SealRequest request, Instant now) throws IOException {
+        SealRequest.Cut cut = request.cut();
+        if (cut.time().isEmpty() || Origin.read(objects, request.timeline()).isPresent()) {
+            return request;
+        }
+        return cutAt(request.source(), cut.time().get(), now)
+                .map(lsn -> request.withCut(new SealRequest.Cut(
+                        cut.archived(), Optional.of(Lsn.min(lsn, cut.lsn().orElse(lsn))), Optional.empty())))
+                .orElse(request);
+    }
+
+    /** Returns empty if a seal can find the cut itself. See {@link SetbackSearch}. */
+    public Optional<Lsn> cutAt(TimelineBase base, Instant time, Instant now) throws IOException {
+        List<String> manifests = new SnapshotStore(objects, base.timeline()).names();
+        Optional<String> newest = manifests.reversed().stream().findFirst();
+        WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize());
+        CommitSummary summary;
+        try {
+            summary = walkOf(base.timeline())
+                    .advance(base, archive, newest, ArchiveEnd.of(objects, base))
+                    .summary();
+        } catch (MissingWalException | DamagedWalException | MalformedWalException e) {
+            // Damage in the newest WAL must not prevent a restore to a time before it.
+            summary = summaryOf(base, newest);
+        }
+        return SetbackSearch.isNeeded(summary, now)
+                ? new SetbackSearch(objects, base, manifests, time).find(summary, now)
+                : Optional.empty();
+    }
+
+    private CommitSummary summaryOf(TimelineBase base, Optional<String> manifest) throws IOException {
+        return manifest.isEmpty()
+                ? CommitSummary.NONE
+                : new CommitSummaries(objects, base.timeline())
+                        .of(manifest.get())
+                        .orElse(CommitSummary.NONE);
+    }
+
     private record Stored(Optional<String> newestManifest, List<NotableCommit> notable) {}
 
     /**
@@ -77,7 +126,10 @@ public final class CommitReader {
                 recent.summary().latestCommit(),
                 all.headMap(Lsn.min(below, end), false).descendingMap().values().stream()
                         .limit(limit)
-                        .toList());
+                        .toList(),
+                recent.summary().setbacks().stream()
+                        .map(CommitSummary.Setback::to)
+                        .min(Comparator.naturalOrder()));
     }
 
     /** Lists the manifests first: the notable commits up to a manifest are stored before it is published. */
@@ -134,9 +186,7 @@ public final class CommitReader {
             if (manifest.isEmpty()) {
                 return new CommitCollector(base, history, base.end(), CommitSummary.NONE);
             }
-            CommitSummary summary = new CommitSummaries(objects, base.timeline())
-                    .of(manifest.get())
-                    .orElse(CommitSummary.NONE);
+            CommitSummary summary = summaryOf(base, manifest);
             return new CommitCollector(base, history, SnapshotStore.endOf(manifest.get()), summary);
         }
     }

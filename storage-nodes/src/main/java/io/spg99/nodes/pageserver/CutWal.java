@@ -9,6 +9,7 @@ import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.safekeeper.WalSegmentFiles;
 import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.Manifest;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
@@ -69,13 +70,15 @@ record CutWal(WalHistory history, Lsn cut, Optional<Instant> latestCommit, boole
         fetched.renameSegments(history);
         fetched.writeHead(from);
         return new CutWal(
-                whole, cut, finder.latestCommit(), finder.laterCommit().isPresent());
+                whole, cut, finder.latestSinceSetback(), finder.laterCommit().isPresent());
     }
 
     /** Returns the time of the latest commit before the cut, if it is known. */
     Optional<Instant> lastCommitAt(CommitSummary ofSnapshot) {
-        Optional<Instant> seen = Stream.concat(ofSnapshot.latestSeen().stream(), latestCommit.stream())
-                .max(Comparator.naturalOrder());
+        Optional<Instant> before =
+                ofSnapshot.latestSeen().filter(time -> !ClusterClock.isAhead(time, latestCommit.orElse(time)));
+        Optional<Instant> seen =
+                Stream.concat(before.stream(), latestCommit.stream()).max(Comparator.naturalOrder());
         return new CommitSummary(seen, ofSnapshot.unseenUpTo(), ofSnapshot.pending()).latestCommit();
     }
 }

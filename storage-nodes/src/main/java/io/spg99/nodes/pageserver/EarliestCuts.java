@@ -123,7 +123,7 @@ final class EarliestCuts {
                     end.end(),
                     Optional.of(time));
             try {
-                read(finder, end);
+                read(archive, base, finder, end);
             } catch (IOException e) {
                 Lsn next = manifests.stream()
                         .map(SnapshotStore::endOf)
@@ -140,21 +140,22 @@ final class EarliestCuts {
             }
             return new Found(time, finder.lastCommitEnd().orElse(from.lsn()), finder.cut(), finder.laterCommit());
         }
+    }
 
-        private void read(CutFinder finder, WalArchive.End end) throws IOException {
-            if (finder.isFound()) {
-                return;
-            }
-            try {
-                archive.read(base, end.history(), finder.cut(), end.end(), (at, bytes) -> {
-                    finder.accept(at, bytes);
-                    if (finder.laterCommit().isPresent()) {
-                        throw new LaterCommit();
-                    }
-                });
-            } catch (LaterCommit e) {
-                // The rest of the archive is after the time.
-            }
+    /** Gives the finder the archived WAL until it has found its cut. */
+    static void read(WalArchive archive, TimelineBase base, CutFinder finder, WalArchive.End end) throws IOException {
+        if (finder.isFound()) {
+            return;
+        }
+        try {
+            archive.read(base, end.history(), finder.cut(), end.end(), (at, bytes) -> {
+                finder.accept(at, bytes);
+                if (finder.laterCommit().isPresent()) {
+                    throw new LaterCommit();
+                }
+            });
+        } catch (LaterCommit e) {
+            // The rest of the archive is after the time.
         }
     }
 }

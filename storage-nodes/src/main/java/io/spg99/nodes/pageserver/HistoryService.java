@@ -188,7 +188,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
         Commits found = work.commits(list.base(), list.since(), list.before(), list.limit() + 1);
         List<NotableCommit> listed = NotableCommit.first(found.notable(), list.limit());
         return new HistoryAnswer.Listed(
-                new Commits(found.end(), found.lastCommitAt(), listed),
+                new Commits(found.end(), found.lastCommitAt(), listed, found.setBackTo()),
                 listed.size() < found.notable().size(),
                 work.earliest(list.base(), list.since()),
                 work.builds());

@@ -19,6 +19,7 @@ import io.spg99.storage.snapshot.SnapshotDamage;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.snapshot.TableObject;
 import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.FileNotFoundException;
@@ -367,7 +368,10 @@ public final class SealProtocol {
     }
 
     private static CommitSummary summary(Origin origin) {
-        Optional<Instant> lastCommit = origin.sealed().lastCommitAt();
+        // The new timeline does not inherit the time of a clock that was ahead.
+        Optional<Instant> lastCommit = origin.sealed()
+                .lastCommitAt()
+                .map(time -> ClusterClock.isAhead(time, origin.madeAt()) ? origin.madeAt() : time);
         return lastCommit.isPresent()
                 ? new CommitSummary(lastCommit, Instant.EPOCH, List.of())
                 : CommitSummary.unseen(origin.madeAt());

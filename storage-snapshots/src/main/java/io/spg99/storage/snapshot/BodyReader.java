@@ -110,6 +110,10 @@ final class BodyReader {
         return !bytes.hasRemaining();
     }
 
+    boolean hasMore() {
+        return bytes.hasRemaining();
+    }
+
     void requireEnd() {
         if (bytes.hasRemaining()) {
             throw new IllegalArgumentException("bytes left over: count=" + bytes.remaining());

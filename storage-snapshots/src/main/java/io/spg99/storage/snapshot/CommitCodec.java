@@ -17,7 +17,8 @@ import java.util.function.Supplier;
  * magic u32, version u32, CRC-32C of the compressed body u32, then the body as a zstd frame:
  *
  * "SPGC"   0 or 1 and the latest time seen, the time up to which commits are unseen,
- *          count, then each pending transaction: xid, prepared 0 or 1, message string
+ *          count, then each pending transaction: xid, prepared 0 or 1, message string,
+ *          only if there are setbacks: count, then each: LSN u64, time before, time after
  * "SPGN"   the summary's upper bound of times,
  *          count, then each commit: time, LSN u64, role string, omitted changes,
  *          count, then each change: kind string, object type string, name string, 0 or 1 + rows
@@ -49,6 +50,14 @@ final class CommitCodec {
             out.number(pending.prepared() ? 1 : 0);
             write(out, pending.message());
         }
+        if (!summary.setbacks().isEmpty()) {
+            out.number(summary.setbacks().size());
+            for (CommitSummary.Setback setback : summary.setbacks()) {
+                out.fixed(setback.lsn().value());
+                write(out, setback.from());
+                write(out, setback.to());
+            }
+        }
         return Frames.frame(SUMMARY_MAGIC, out);
     }
 
@@ -61,7 +70,10 @@ final class CommitCodec {
                 in -> new CommitSummary(
                         in.upTo(1) == 1 ? Optional.of(time(in)) : Optional.empty(),
                         time(in),
-                        list(in, () -> new CommitSummary.Pending((int) in.number(), in.upTo(1) == 1, string(in)))));
+                        list(in, () -> new CommitSummary.Pending((int) in.number(), in.upTo(1) == 1, string(in))),
+                        in.hasMore()
+                                ? list(in, () -> new CommitSummary.Setback(new Lsn(in.fixed()), time(in), time(in)))
+                                : List.of()));
     }
 
     static byte[] encode(Notable notable) {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -127,11 +128,17 @@ public final class CommitSummaries {
      * @param manifestNames the candidates, the oldest first, as {@link SnapshotStore#names} lists them
      */
     public Optional<String> newestUpTo(Instant time, List<String> manifestNames) throws IOException {
+        return newestUpTo(time, manifestNames, CommitSummary::upperBound);
+    }
+
+    /** Like {@link #newestUpTo(Instant, List)}, with another time of each summary. */
+    public Optional<String> newestUpTo(Instant time, List<String> manifestNames, Function<CommitSummary, Instant> bound)
+            throws IOException {
         Optional<String> found = Optional.empty();
         List<String> open = manifestNames;
         while (!open.isEmpty()) {
             List<String> probes = spread(open);
-            List<Optional<Instant>> bounds = Parallel.map(probes, parallel, this::upperBound);
+            List<Optional<Instant>> bounds = Parallel.map(probes, parallel, name -> of(name).map(bound));
             int from = 0;
             int to = open.size();
             for (int i = probes.size() - 1; i >= 0 && from == 0; i--) {

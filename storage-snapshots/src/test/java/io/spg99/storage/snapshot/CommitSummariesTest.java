@@ -236,4 +236,17 @@ class CommitSummariesTest {
         assertEquals(Optional.of(second(20)), summaries.upperBound(name(20)));
         assertEquals(List.of(25), listed(0, 1000, 10));
     }
+
+    @Test
+    void givenGoldenBytesWithASetback_whenRead_thenTheyMeanWhatTheyMeant() throws Exception {
+        CommitSummary summary = new CommitSummary(
+                Optional.of(second(200)),
+                Instant.EPOCH,
+                List.of(),
+                List.of(new CommitSummary.Setback(new Lsn(4096), second(9000), second(100))));
+        String golden = "53504743010000001c77e1e128b52ffd2017b9000001900300000000010010000000000000d08c0100c80100";
+
+        assertEquals(summary, CommitCodec.decodeSummary("key", CommitCodec.encode(summary)));
+        assertEquals(summary, CommitCodec.decodeSummary("key", HexFormat.of().parseHex(golden)));
+    }
 }

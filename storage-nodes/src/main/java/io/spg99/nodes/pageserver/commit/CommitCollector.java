@@ -6,12 +6,16 @@ import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.CommitSummary.Pending;
+import io.spg99.storage.snapshot.CommitSummary.Setback;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,6 +35,9 @@ public final class CommitCollector {
     /** A writer has at most 100 prepared transactions, and others are pending only for an instant. */
     static final int MOST_PENDING = 200;
 
+    /** Beyond this many, the two oldest become one, and the times between them count as ambiguous. */
+    static final int MOST_SETBACKS = 16;
+
     /** @param notable the oldest first */
     public record Collected(CommitSummary summary, List<NotableCommit> notable) {}
 
@@ -48,6 +55,8 @@ public final class CommitCollector {
     private final Instant unseenUpTo;
     private final Map<Integer, Pending> pending = new LinkedHashMap<>();
     private final PriorityQueue<Ranked> notable = new PriorityQueue<>(LEAST_NOTABLE_FIRST);
+    private final List<Setback> setbacks;
+    private Lsn lastRecordEnd;
     private int characters;
     private Optional<Instant> latestSeen;
     private Collected atCheckpoint;
@@ -59,6 +68,8 @@ public final class CommitCollector {
     public CommitCollector(TimelineBase base, WalHistory history, Lsn from, CommitSummary before) {
         this.unseenUpTo = before.unseenUpTo();
         this.latestSeen = before.latestSeen();
+        this.setbacks = new ArrayList<>(before.setbacks());
+        this.lastRecordEnd = from;
         this.atCheckpoint = new Collected(before, List.of());
         before.pending().forEach(transaction -> pending.put(transaction.xid(), transaction));
         this.walker = WalRecordWalker.withListener(
@@ -84,7 +95,7 @@ public final class CommitCollector {
     /** Returns what was collected up to the last complete record. */
     public Collected soFar() {
         return new Collected(
-                new CommitSummary(latestSeen, unseenUpTo, List.copyOf(pending.values())),
+                new CommitSummary(latestSeen, unseenUpTo, List.copyOf(pending.values()), setbacks),
                 notable.stream()
                         .map(Ranked::commit)
                         .sorted(Comparator.comparing(NotableCommit::before))
@@ -94,6 +105,20 @@ public final class CommitCollector {
     /** Returns what was collected up to {@link WalRecordWalker#checkpointEnd}, where the next snapshot ends. */
     public Collected atCheckpoint() {
         return atCheckpoint;
+    }
+
+    private void add(Setback setback) {
+        setbacks.add(setback);
+        if (setbacks.size() > MOST_SETBACKS) {
+            Setback first = setbacks.removeFirst();
+            Setback second = setbacks.getFirst();
+            setbacks.set(
+                    0,
+                    new Setback(
+                            second.lsn(),
+                            Collections.max(List.of(first.from(), second.from())),
+                            Collections.min(List.of(first.to(), second.to()))));
+        }
     }
 
     private void keep(NotableCommit commit, int length) {
@@ -136,12 +161,20 @@ public final class CommitCollector {
         public void committed(int xid, Instant time, Lsn begin) {
             if (latestSeen.isEmpty() || time.isAfter(latestSeen.get())) {
                 latestSeen = Optional.of(time);
+            } else if (ClusterClock.isAhead(latestSeen.get(), time)) {
+                add(new Setback(lastRecordEnd, latestSeen.get(), time));
+                latestSeen = Optional.of(time);
             }
             Pending transaction = pending.remove(xid);
             if (transaction != null) {
                 String message = transaction.message();
                 NotableMessage.parse(message, time, begin).ifPresent(commit -> keep(commit, message.length()));
             }
+        }
+
+        @Override
+        public void passed(Lsn begin, Lsn end) {
+            lastRecordEnd = end;
         }
 
         @Override

@@ -4,6 +4,7 @@ import io.spg99.nodes.safekeeper.log.MalformedWalException;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WalSink;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.nio.ByteBuffer;
@@ -24,6 +25,7 @@ public final class CutFinder implements WalSink {
     private Lsn cut;
     private Lsn lastRecord = Lsn.ZERO;
     private Optional<Instant> latestCommit = Optional.empty();
+    private Optional<Instant> latestSinceSetback = Optional.empty();
     private Optional<Lsn> lastCommitEnd = Optional.empty();
     private Optional<Instant> laterCommit = Optional.empty();
 
@@ -84,6 +86,11 @@ public final class CutFinder implements WalSink {
         return latestCommit;
     }
 
+    /** Like {@link #latestCommit}, but only of the commits since the clock was last set back. */
+    public Optional<Instant> latestSinceSetback() {
+        return latestSinceSetback;
+    }
+
     /** The end of the last commit record between the finder's start and the cut; empty if there is none. */
     public Optional<Lsn> lastCommitEnd() {
         return lastCommitEnd;
@@ -106,6 +113,12 @@ public final class CutFinder implements WalSink {
             }
             if (laterCommit.isEmpty() && (latestCommit.isEmpty() || at.isAfter(latestCommit.get()))) {
                 latestCommit = Optional.of(at);
+            }
+            if (laterCommit.isEmpty()
+                    && latestSinceSetback
+                            .map(latest -> at.isAfter(latest) || ClusterClock.isAhead(latest, at))
+                            .orElse(true)) {
+                latestSinceSetback = Optional.of(at);
             }
         }
 

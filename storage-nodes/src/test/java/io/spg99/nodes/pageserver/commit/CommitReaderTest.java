@@ -2,10 +2,13 @@ package io.spg99.nodes.pageserver.commit;
 
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.safekeeper.log.FakeWal;
+import io.spg99.storage.history.AmbiguousTime;
 import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
@@ -189,5 +192,71 @@ class CommitReaderTest {
 
         assertEquals(Optional.of(time(10)), found.lastCommitAt());
         assertEquals(List.of("a"), names(found));
+    }
+
+    private void assertAmbiguous(long second, long now, Lsn... offered) {
+        assertEquals(
+                AmbiguousTime.message(time(second), List.of(offered)),
+                assertThrows(SealRefusedException.class, () -> reader.cutAt(base, time(second), time(now)))
+                        .getMessage());
+    }
+
+    @Test
+    void givenACommitOfAClockThatWasAhead_whenTimesAreCut_thenOnlyAmbiguousOnesAreRefused() throws Exception {
+        Lsn first = commitAt(100);
+        Lsn second = commitAt(200);
+        archiveUpTo(second);
+        assertEquals(Optional.empty(), reader.cutAt(base, time(150), time(300)));
+        Lsn wrong = commitAt(9000);
+        archiveUpTo(wrong);
+        assertAmbiguous(350, 360, second, wrong);
+
+        Lsn corrected = commitAt(400);
+        archiveUpTo(commitAt(500));
+        assertEquals(Optional.of(first), reader.cutAt(base, time(150), time(600)));
+        assertAmbiguous(350, 600, second, wrong);
+        assertEquals(Optional.of(corrected), reader.cutAt(base, time(450), time(600)));
+        assertEquals(Optional.of(time(500)), archiveAndRead().lastCommitAt());
+
+        Lsn past = commitAt(9100);
+        archiveUpTo(commitAt(9200));
+        assertAmbiguous(450, 9300, second, corrected);
+        assertEquals(Optional.of(past), reader.cutAt(base, time(9150), time(9300)));
+    }
+
+    @Test
+    void givenACommitOfAClockThatWasBehind_whenATimeAroundItIsCut_thenItIsRefusedUntilTheNextRightCommit()
+            throws Exception {
+        Lsn right = commitAt(9000);
+        Lsn wrong = commitAt(100);
+        Lsn corrected = commitAt(9200);
+        archiveUpTo(corrected);
+
+        assertAmbiguous(9050, 9300, right, wrong);
+        assertEquals(Optional.of(corrected), reader.cutAt(base, time(9250), time(9300)));
+    }
+
+    @Test
+    void givenAStoredSetback_whenItsWalHasExpired_thenNoTimeIsAmbiguous() throws Exception {
+        Lsn wrong = commitAt(9000);
+        commitAt(100);
+        commits.wal.switchSegment();
+        Lsn manifest = commits.wal.end();
+        new CommitSummaries(objects, base.timeline())
+                .put(
+                        publish(time(101)),
+                        new CommitSummary(
+                                Optional.of(time(100)),
+                                Instant.EPOCH,
+                                List.of(),
+                                List.of(new CommitSummary.Setback(wrong, time(9000), time(100)))),
+                        List.of());
+        Lsn wanted = commitAt(200);
+        archiveUpTo(commitAt(300));
+        assertAmbiguous(250, 9300, base.end(), wanted);
+
+        archive.deleteBefore(manifest);
+
+        assertEquals(Optional.of(wanted), reader.cutAt(base, time(250), time(9300)));
     }
 }

@@ -3,6 +3,7 @@ package io.spg99.compute.image;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.snapshot.SnapshotHold;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -96,7 +97,7 @@ public final class ReplicaSnapshot {
 
     public void renewIfDue() throws IOException {
         Instant now = clock.instant();
-        if (!now.isBefore(renewedAt.plus(SnapshotHold.RENEW_EVERY))) {
+        if (!now.isBefore(renewedAt.plus(SnapshotHold.RENEW_EVERY)) || ClusterClock.isAhead(renewedAt, now)) {
             renewalRefused = renewalRefused || !hold.renew();
             renewedAt = now;
         }

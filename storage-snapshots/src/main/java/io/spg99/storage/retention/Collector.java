@@ -11,6 +11,7 @@ import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotRetention.Needed;
 import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
@@ -72,7 +73,7 @@ public final class Collector {
     public Retained collect(TimelineBase base, Instant keepFrom) throws IOException {
         TimelineId timeline = base.timeline();
         SnapshotStore store = new SnapshotStore(objects, timeline);
-        NextCollection next = new NextCollection(clock.millis(), grace);
+        NextCollection next = snapshots.begin(clock.millis());
         if (!mayDelete.getAsBoolean()) {
             next.poll();
             return retained(base, store, snapshots.needed(store), next);
@@ -104,7 +105,7 @@ public final class Collector {
     /** Keeps all manifests, and deletes the layers and the WAL that neither they nor a pin need. */
     public void collectUnneeded(TimelineId timeline) throws IOException {
         SnapshotStore store = new SnapshotStore(objects, timeline);
-        Needed needed = snapshots.deleteLayers(store, new NextCollection(clock.millis(), grace));
+        Needed needed = snapshots.deleteLayers(store, snapshots.begin(clock.millis()));
         if (needed.isKnown()) {
             deleteWal(timeline, needed.manifests().readable().getFirst().segmentSize(), needed);
             release(timeline, store.foreign(needed.objects()));
@@ -157,7 +158,7 @@ public final class Collector {
             return;
         }
         Instant now = clock.instant();
-        resting.values().removeIf(until -> until.isBefore(now));
+        resting.values().removeIf(until -> until.isBefore(now) || ClusterClock.isAhead(until.minus(REST), now));
         List<Sweep> sweeps = new ArrayList<>();
         SealAttempt.due(objects, now).forEach(attempt -> sweeps.add(() -> sweep(attempt)));
         pins.timelines(Pins.DELETED).forEach(timeline -> sweeps.add(() -> sweep(timeline)));
@@ -277,7 +278,7 @@ public final class Collector {
                     ? Optional.empty()
                     : Optional.of(store.foreign(pinned.pin().objects()));
         }
-        Needed needed = snapshots.deleteLayers(store, new NextCollection(clock.millis(), grace));
+        Needed needed = snapshots.deleteLayers(store, snapshots.begin(clock.millis()));
         return needed.isKnown() ? Optional.of(store.foreign(needed.objects())) : Optional.empty();
     }
 }

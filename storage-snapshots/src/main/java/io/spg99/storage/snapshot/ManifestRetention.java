@@ -3,6 +3,7 @@ package io.spg99.storage.snapshot;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.object.StoredObject;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.time.Duration;
@@ -84,16 +85,22 @@ final class ManifestRetention {
     }
 
     /** A binary search. If the times are out of order, the result is older than it could be, but still right. */
-    private Optional<String> lastUpTo(Instant keepFrom, List<String> names, CommitSummaries summaries)
+    private Optional<String> lastUpTo(Instant keepFrom, List<String> candidates, CommitSummaries summaries)
             throws IOException {
+        Instant now = Instant.ofEpochMilli(next.nowMillis());
+        List<String> names = new ArrayList<>(candidates);
         int low = 0;
         int high = names.size();
         while (low < high) {
             int middle = (low + high) >>> 1;
-            Optional<Instant> lastCommit = summaries.upperBound(names.get(middle));
+            Optional<Instant> lastCommit = summaries.of(names.get(middle)).map(summary -> summary.upperBound(now));
             if (lastCommit.isEmpty()) {
                 next.poll();
                 high = middle;
+            } else if (middle < high - 1 && ClusterClock.isAhead(lastCommit.get(), now)) {
+                // A wrong time says nothing about the manifests after it.
+                names.remove(middle);
+                high--;
             } else if (lastCommit.get().isAfter(keepFrom)) {
                 next.dueAt(next.nowMillis()
                         + Duration.between(keepFrom, lastCommit.get()).toMillis()
@@ -132,7 +139,7 @@ final class ManifestRetention {
             // A damaged manifest may be a milestone that only this collector cannot read.
             boolean thinned = !kept.contains(name) && (head != null || (i > 0 && sameWal(names.get(i - 1), name)));
             if (successor != null && (expired || thinned) && !isSpare(head, successor, expired)) {
-                long freeAt = next.graceEnd(successor.madeAtMillis());
+                long freeAt = next.graceEnd(next.settled(successor.madeAtMillis()));
                 if (next.hasPassed(freeAt)) {
                     if (held.contains(name)) {
                         next.pollSince(freeAt);
@@ -183,7 +190,8 @@ final class ManifestRetention {
             store.heldBy(key, listing.names().getLast()).ifPresentOrElse(held::add, () -> stale.add(key));
         }
         for (ReaderHolds.Renewal renewal : ReaderHolds.on(store).snapshots()) {
-            if (next.hasPassed(next.graceEnd(renewal.untilMillis()))) {
+            long lifetime = SnapshotHold.LIFETIME.toMillis();
+            if (next.hasPassed(next.graceEnd(next.settled(renewal.untilMillis() - lifetime) + lifetime))) {
                 stale.add(renewal.key());
             } else {
                 renewal.manifest().ifPresent(held::add);

@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import io.spg99.storage.time.FutureStamps;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -12,15 +13,29 @@ public final class NextCollection {
 
     private final long nowMillis;
     private final long graceMillis;
+    private final FutureStamps stamps;
     private long againMillis = Long.MAX_VALUE;
 
     public NextCollection(long nowMillis, Duration grace) {
+        this(nowMillis, grace, new FutureStamps());
+    }
+
+    NextCollection(long nowMillis, Duration grace, FutureStamps stamps) {
+        this.stamps = stamps;
         this.nowMillis = nowMillis;
         this.graceMillis = grace.toMillis();
     }
 
     long nowMillis() {
         return nowMillis;
+    }
+
+    /** Returns when an object with this date was made at the latest. The grace period covers a small difference. */
+    long settled(long millis) {
+        return millis <= graceEnd(nowMillis)
+                ? millis
+                : stamps.settle(Instant.ofEpochMilli(millis), Instant.ofEpochMilli(nowMillis))
+                        .toEpochMilli();
     }
 
     /** Returns the time after which the grace period is over that began at the given one. */

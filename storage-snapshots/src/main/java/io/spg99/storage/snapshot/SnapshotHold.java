@@ -17,7 +17,7 @@ public final class SnapshotHold {
     public static final Duration RENEW_EVERY = Duration.ofMinutes(1);
 
     /** Collectors wait for their grace period in addition, which covers the difference of the clocks. */
-    private static final Duration LIFETIME = Duration.ofMinutes(10);
+    static final Duration LIFETIME = Duration.ofMinutes(10);
 
     /** A renewal does not replace the one before at once, because a listing could then miss both. */
     private static final int RENEWALS_KEPT = 10;

@@ -4,6 +4,7 @@ import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.ManifestHeads.Head;
 import io.spg99.storage.thread.Parallel;
+import io.spg99.storage.time.FutureStamps;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,6 +35,7 @@ public final class SnapshotRetention {
     private final Duration grace;
     private final int parallel;
     private final ManifestHeads heads;
+    private final FutureStamps stamps = new FutureStamps();
 
     /**
      * @param grace how long a replaced manifest is kept for a reader that has just found it
@@ -93,6 +95,11 @@ public final class SnapshotRetention {
         }
     }
 
+    /** Begins a collection that knows which dates in the future the earlier ones have seen. */
+    public NextCollection begin(long nowMillis) {
+        return new NextCollection(nowMillis, grace, stamps);
+    }
+
     /** Like {@link #thin}, for a caller that does it once. */
     public static Collected collect(SnapshotStore store, long nowMillis, Duration retention) throws IOException {
         return new SnapshotRetention(retention, PARALLEL).thin(store, nowMillis);
@@ -104,7 +111,7 @@ public final class SnapshotRetention {
      * @param nowMillis since 1970
      */
     public Collected thin(SnapshotStore store, long nowMillis) throws IOException {
-        NextCollection next = new NextCollection(nowMillis, grace);
+        NextCollection next = begin(nowMillis);
         List<String> deleted = new ArrayList<>();
         ManifestHeads.Listing listing = heads.list(store);
         if (!listing.readable().isEmpty()) {
@@ -136,7 +143,8 @@ public final class SnapshotRetention {
         if (anchor.isPresent()
                 && oldest.walStart().isAfter(base.start())
                 && pins.beginsOnImage(base.timeline())
-                && next.hasPassed(next.graceEnd(listing.readable().getFirst().madeAtMillis()))) {
+                && next.hasPassed(
+                        next.graceEnd(next.settled(listing.readable().getFirst().madeAtMillis())))) {
             pins.giveUpImage(base.timeline());
         }
     }
@@ -189,9 +197,9 @@ public final class SnapshotRetention {
      * was made after the layer was begun, {@link SnapshotStore#publish} refuses that manifest.
      */
     private static boolean isAbandoned(String layer, List<Long> snapshotTimes, NextCollection next) {
-        long begun = Layer.madeAtMillis(layer);
+        long begun = next.settled(Layer.madeAtMillis(layer));
         return next.hasPassed(snapshotTimes.stream()
-                .filter(madeAt -> madeAt > begun)
+                .filter(madeAt -> madeAt > begun && next.settled(madeAt) == madeAt)
                 .min(Comparator.naturalOrder())
                 .map(next::graceEnd)
                 .orElse(next.graceEnd(begun + LONGEST_RUN.toMillis())));

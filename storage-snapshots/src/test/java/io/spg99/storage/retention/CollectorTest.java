@@ -11,6 +11,8 @@ import io.spg99.storage.retention.Finding.Rule;
 import io.spg99.storage.retention.HistoryChecker.Window;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.snapshot.CommitSummaries;
+import io.spg99.storage.snapshot.CommitSummary;
 import io.spg99.storage.snapshot.CountingStore;
 import io.spg99.storage.snapshot.Layer;
 import io.spg99.storage.snapshot.Manifest;
@@ -351,5 +353,30 @@ class CollectorTest {
 
     private static TimelineBase base(int number) {
         return new TimelineBase(new TimelineId("%032x".formatted(number)), 1, SEGMENT, new Lsn(SEGMENT), new byte[8]);
+    }
+
+    @Test
+    void givenObjectsOfAClockThatWasAhead_whenItIsCorrected_thenTheyExpireAfterTheUsualPeriods() throws Exception {
+        snapshot(8, layer());
+        now = BEGIN.plus(Duration.ofDays(400));
+        Manifest wrong = snapshot(16, layer());
+        assertTrue(SnapshotHold.take(store, wrong, time, 1).isPresent());
+        List<CommitSummary.Setback> setbacks = List.of(new CommitSummary.Setback(wrong.end(), now, BEGIN));
+        now = BEGIN.plusSeconds(60);
+
+        for (int megabytes = 24; megabytes <= 40; megabytes += 8) {
+            new CommitSummaries(store)
+                    .put(
+                            SnapshotStore.name(snapshot(megabytes, layer())),
+                            new CommitSummary(Optional.of(now), Instant.EPOCH, List.of(), setbacks),
+                            List.of());
+            collector.collect(ROOT, now);
+            assertEquals(megabytes == 24, megabytes().containsAll(List.of(8L, 16L)));
+            now = now.plus(GRACE.multipliedBy(3));
+        }
+        collector.collect(ROOT, now);
+
+        assertEquals(List.of(40L), megabytes());
+        assertEquals(1, objects.list(store.layers()).size());
     }
 }

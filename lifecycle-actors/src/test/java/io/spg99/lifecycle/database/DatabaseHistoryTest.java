@@ -42,6 +42,7 @@ import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.agent.RoleLogin;
+import io.spg99.storage.history.AmbiguousTime;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Preparation;
 import io.spg99.storage.history.SealRequest;
@@ -1016,5 +1017,63 @@ class DatabaseHistoryTest {
         });
 
         assertFalse(world.written().getLast().at().isBefore(expiry));
+    }
+
+    private HistoryReply locate(World world, Moment moment) {
+        world.database.tell(new Database.Locate(moment, answers.getRef()));
+        return answers.receiveMessage();
+    }
+
+    @Test
+    void givenADatabaseOfAClockThatWasAhead_whenItIsCorrected_thenANewTimeIsArchivedAndFound() {
+        World world = afterACrash(0);
+        world.clockAdvances(Duration.ofDays(-30));
+        Instant wanted = world.clock.instant().minusSeconds(5);
+
+        world.database.tell(new Database.Locate(Moment.at(wanted), answers.getRef()));
+        promise(world, 3);
+        archive(END);
+
+        assertEquals(
+                END,
+                answers.expectMessageClass(HistoryReply.Located.class).source().limit());
+    }
+
+    @Test
+    void givenARestoreOfAClockThatWasAhead_whenItIsCorrected_thenNoMomentIsTakenFromTheFormerTimeline() {
+        Instant at = new MutableClock().instant().minusSeconds(600);
+        Instant wrong = at.plus(Duration.ofHours(9));
+        Replacement replacement = Samples.EVENTS.stream()
+                .filter(TimelineReplaced.class::isInstance)
+                .map(event -> ((TimelineReplaced) event).replacement())
+                .findFirst()
+                .orElseThrow();
+        StoredBase restored = StoredBase.of(Samples.RESTORED);
+        World world = World.after(
+                KIT,
+                histories.services(0),
+                new DatabaseCreated(Samples.spec("db1"), at),
+                BaseMade.of(new Base("image", Samples.BASE), at),
+                new TimelineCreated(at),
+                new DatabaseEvent.RestoreStarted(restored.timelineId(), new Copy(Samples.SOURCE, true), wrong),
+                new TimelineReplaced(restored, 0, 1, END, 0, replacement, Measures.NONE, wrong),
+                new TimelineCreated(wrong));
+        Moment time = Moment.at(at.plusSeconds(300));
+
+        assertInstanceOf(HistoryReply.Conflict.class, locate(world, time));
+        Lsn commit = Samples.RESTORED.timeline().end().plus(800);
+        histories.earliest = Optional.of(commit);
+        for (Moment moment : List.of(Moment.NOW, time)) {
+            assertEquals(
+                    restored.timelineId(),
+                    assertInstanceOf(HistoryReply.Located.class, locate(world, moment))
+                            .source()
+                            .base()
+                            .timelineId());
+        }
+        world.clockAdvances(Duration.ofHours(10));
+        assertEquals(
+                new HistoryReply.Conflict(AmbiguousTime.message(at.plusSeconds(300), List.of(END, commit))),
+                locate(world, time));
     }
 }

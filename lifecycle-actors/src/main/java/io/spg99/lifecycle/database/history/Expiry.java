@@ -17,6 +17,8 @@ import io.spg99.lifecycle.database.timeline.TimelineDisposal;
 import io.spg99.lifecycle.database.timeline.TimelineFacts;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.FutureStamps;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -32,6 +34,9 @@ public final class Expiry {
 
     /** Timers do not take a year, and a clock may be set. */
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
+
+    /** All actors share it, because one leaves memory long before a retention has passed. */
+    private static final FutureStamps STAMPS = new FutureStamps();
 
     private final DatabaseContext actor;
     private final StorageProgress storage;
@@ -78,7 +83,7 @@ public final class Expiry {
     }
 
     private Optional<Instant> deletionDueAt(HistoryPlan plan) {
-        return plan.deletionDueAt().map(due -> later(due, deletionPause));
+        return plan.deletionDueAt().map(due -> afterPause(due, deletionPause));
     }
 
     private HistoryPlan plan(Existing database) {
@@ -92,10 +97,11 @@ public final class Expiry {
         boolean may = database.lifecycle() != Lifecycle.CREATING
                 && database.timelines().unsealedPoint().isEmpty()
                 && !TimelineFacts.isBeingReplaced(database, actor.services());
-        Optional<Instant> former =
-                plan.formerDueAt().filter(due -> may && !deletingFormer).map(due -> later(due, formerPause));
+        Optional<Instant> former = plan.formerDueAt(stamp -> STAMPS.settle(stamp, now))
+                .filter(due -> may && !deletingFormer)
+                .map(due -> afterPause(due, formerPause));
         Optional<Instant> trim =
-                plan.trimDueAt().filter(due -> may && !trimming).map(due -> later(due, trimPause));
+                plan.trimDueAt(now).filter(due -> may && !trimming).map(due -> afterPause(due, trimPause));
         if (former.filter(due -> !due.isAfter(now)).isPresent()) {
             deleteFormer(plan, database.spec().timeline().group());
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {
@@ -109,6 +115,11 @@ public final class Expiry {
                         .start(Timer.EXPIRY, Collections.min(List.of(Duration.between(now, due), LONGEST_WAIT))));
     }
 
+    /** A pause ends when the clock is set back. */
+    private Instant afterPause(Instant due, Instant pause) {
+        return ClusterClock.isAhead(pause, actor.now().plus(actor.timings().errorPause())) ? due : later(due, pause);
+    }
+
     private static Instant later(Instant one, Instant other) {
         return one.isAfter(other) ? one : other;
     }
@@ -116,7 +127,10 @@ public final class Expiry {
     private void trim(HistoryPlan plan, Instant now) {
         trimming = true;
         TimelineBase base = plan.oldest().timeline();
-        Instant keepFrom = now.minus(plan.retention());
+        // The commits of a machine whose clock is behind are younger than their times say.
+        Duration behind =
+                Collections.max(List.of(ClusterClock.OF_PROCESS.error().negated(), Duration.ZERO));
+        Instant keepFrom = now.minus(plan.retention()).minus(behind);
         actor.pipe(
                 () -> actor.histories().collect(base, keepFrom),
                 outcome -> new HistoryEvent.Collected(
@@ -134,7 +148,11 @@ public final class Expiry {
         Retained retained = ok.value();
         Instant keptFrom = later(
                 collected.keptFrom(),
-                storage.known(database).trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN));
+                storage.known(database)
+                        .trim()
+                        .filter(last -> !ClusterClock.isAhead(later(last.at(), last.keptFrom()), now))
+                        .map(Measures.Trim::keptFrom)
+                        .orElse(Instant.MIN));
         storage.onTrimmed(
                 database,
                 new Measures.Trim(

@@ -14,6 +14,8 @@ import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.storage.history.AmbiguousTime;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -59,6 +61,9 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
         }
         Measures known = storage.known(database);
         Instant archivedAt = Window.archivedAt(database, known);
+        if (ClusterClock.isAhead(archivedAt, actor.now())) {
+            return false;
+        }
         // An LSN is too old if a commit follows it that has left the window, so the archive must have all of those.
         Instant windowStart = database.historyStart(actor.now());
         return moment.lsn()
@@ -78,6 +83,11 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
         }
         Window window = Window.of(database, storage.known(database), asked, asked);
         boolean mayBeInside = window.find(database.spec(), moment).isPresent();
+        if (mayBeInside && moment.time().isPresent()) {
+            CompletionStage<Void> unused =
+                    locateTime(database, window, moment).thenAccept(reply -> actor.answer(locate.replyTo(), reply));
+            return;
+        }
         if (mayBeInside && moment.lsn().map(window::isEnd).orElse(true)) {
             actor.answer(locate.replyTo(), locate(database, window, moment));
             return;
@@ -87,6 +97,21 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
                 .thenApply(narrowed -> locate(database, narrowed, moment))
                 .exceptionally(failure -> mayBeInside ? unreadable(failure) : window.outside())
                 .thenAccept(reply -> actor.answer(locate.replyTo(), reply));
+    }
+
+    private CompletionStage<HistoryReply> locateTime(Existing database, Window window, Moment moment) {
+        Instant time = moment.time().orElseThrow();
+        if (!ClusterClock.OF_PROCESS.error().isZero()) {
+            // The writer dates its commits by this machine's clock, and the WAL shows that only after the correction.
+            return CompletableFuture.completedStage(new HistoryReply.Conflict(
+                    "the clock of the database's node is wrong; use an LSN from %s to %s, such as one that 'spg99 db history' lists"
+                            .formatted(window.earliestLsn(), window.latestLsn())));
+        }
+        return new SpanChoice(actor.histories(), window, time)
+                .choose()
+                .thenApply(choice -> choice.doubts().isEmpty()
+                        ? located(database, window.find(database.spec(), moment, choice.span()))
+                        : new HistoryReply.Conflict(AmbiguousTime.message(time, choice.doubts())));
     }
 
     private HistoryReply locatePoint(Existing database, String name) {

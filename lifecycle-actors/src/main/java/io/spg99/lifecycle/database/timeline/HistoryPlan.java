@@ -7,6 +7,7 @@ import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Deletion;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.RestorePoint;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -65,11 +67,16 @@ public record HistoryPlan(Existing database, Measures known) {
 
     /** Returns when the timeline of a failed restore, or else the oldest former timeline, is to be deleted. */
     public Optional<Instant> formerDueAt() {
+        return formerDueAt(UnaryOperator.identity());
+    }
+
+    /** @param settled corrects a stored time that is in the future */
+    public Optional<Instant> formerDueAt(UnaryOperator<Instant> settled) {
         if (abandoned().isPresent()) {
-            return Optional.of(database.createdAt());
+            return Optional.of(settled.apply(database.createdAt()));
         }
         return unlessHeld(oldestFormer()
-                .map(former -> former.until().plus(Collections.max(List.of(retention(), UNDO_TIME)))));
+                .map(former -> settled.apply(former.until()).plus(Collections.max(List.of(retention(), UNDO_TIME)))));
     }
 
     /** The window begins in this timeline, so no other has history to delete. */
@@ -86,16 +93,31 @@ public record HistoryPlan(Existing database, Measures known) {
         return unlessHeld(trimByRetention());
     }
 
+    /** Like {@link #trimDueAt()}, but it does not count from a time that a clock has put in the future. */
+    public Optional<Instant> trimDueAt(Instant now) {
+        if (!database.hasStarted() || database.base().isEmpty()) {
+            return trimDueAt();
+        }
+        Stream<Instant> stamps =
+                lastTrim().map(trim -> Stream.of(trim.at(), trim.keptFrom())).orElseGet(() -> Stream.of(oldestSince()));
+        return stamps.anyMatch(stamp -> ClusterClock.isAhead(stamp, now)) ? unlessHeld(Optional.of(now)) : trimDueAt();
+    }
+
+    private Instant oldestSince() {
+        return oldestFormer().map(Timelines.Former::since).orElse(database.timelineSince());
+    }
+
+    private Optional<Measures.Trim> lastTrim() {
+        return trimOf(oldest().timeline().timeline().value())
+                .filter(trim -> trim.retention().equals(retention()));
+    }
+
     private Optional<Instant> trimByRetention() {
         if (!database.hasStarted() && oldestFormer().isEmpty()) {
             return Optional.empty();
         }
-        Instant windowMoves = oldestFormer()
-                .map(Timelines.Former::since)
-                .orElse(database.timelineSince())
-                .plus(retention());
-        Optional<Measures.Trim> last = trimOf(oldest().timeline().timeline().value())
-                .filter(trim -> trim.retention().equals(retention()));
+        Instant windowMoves = oldestSince().plus(retention());
+        Optional<Measures.Trim> last = lastTrim();
         if (last.isEmpty()) {
             return Optional.of(windowMoves);
         }

@@ -11,16 +11,19 @@ import io.spg99.lifecycle.model.Moment;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.storage.history.TimelineHistories;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The moments to which a database can go back, and the timeline that has each of them.
@@ -59,10 +62,12 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
             spans.add(span(former.base().toBase(), former.since(), former.end(), known));
         }
         spans.add(span(database.made(), database.timelineSince(), archivedEnd(database, known), known));
-        Instant earliest = Collections.max(List.of(
-                database.historyStart(now),
-                spans.getFirst().since(),
-                known.trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN)));
+        // A limit in the future is from a wrong clock. The LSNs of the spans say what is really gone.
+        Instant earliest = Stream.of(
+                        spans.getFirst().since(),
+                        known.trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN))
+                .filter(limit -> !ClusterClock.isAhead(limit, now))
+                .reduce(database.historyStart(now), BinaryOperator.maxBy(Comparator.naturalOrder()));
         return new Window(spans, earliest.isAfter(latest) ? latest : earliest, latest);
     }
 
@@ -134,9 +139,23 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
         if (time.isBefore(earliest) || time.isAfter(latest.plus(CLOCK_SKEW))) {
             return Optional.empty();
         }
-        Span span = newest(one -> !one.since().isAfter(time)).orElse(spans.getFirst());
         return Optional.of(
-                source(database, span, span.end(), moment.time(), Optional.of(time.isAfter(latest) ? latest : time)));
+                find(database, moment, moment.time().map(this::spanAt).orElse(spans.getLast())));
+    }
+
+    /** @param moment a time, or the present */
+    public Source find(DatabaseSpec database, Moment moment, Span span) {
+        return source(
+                database,
+                span,
+                span.end(),
+                moment.time(),
+                Optional.of(moment.time().filter(latest::isAfter).orElse(latest)));
+    }
+
+    /** Returns the span that has a time, if the clock was right at each restore. */
+    public Span spanAt(Instant time) {
+        return newest(one -> !one.since().isAfter(time)).orElse(spans.getFirst());
     }
 
     private Optional<Span> newest(Predicate<Span> has) {

@@ -1,0 +1,77 @@
+package io.spg99.lifecycle.database.history;
+
+import io.spg99.lifecycle.database.timeline.Window;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.TimelineHistories;
+import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.wal.Lsn;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+
+/**
+ * Chooses the timeline for a time in a database that has several. The dates of the restores decide, unless the commits of
+ * a neighbouring timeline show that a wrong clock gave such a date. It runs outside the actor.
+ */
+record SpanChoice(TimelineHistories histories, Window window, Instant time) {
+
+    /** @param doubts the positions that the time can mean; empty if it is not ambiguous */
+    record Choice(Window.Span span, List<Lsn> doubts) {}
+
+    /** The result never fails, because damage in another timeline must not prevent a restore. */
+    CompletionStage<Choice> choose() {
+        List<Window.Span> spans = window.spans();
+        Window.Span dated = window.spanAt(time);
+        int index = spans.indexOf(dated);
+        Choice usual = new Choice(dated, List.of());
+        int next = index + 1;
+        // Of several restores that are dated in the future, only the last has commits with right times.
+        while (next + 1 < spans.size()
+                && isFuture(spans.get(next).since())
+                && isFuture(spans.get(next + 1).since())) {
+            next++;
+        }
+        return ask(next, (span, listed) -> ifBegunEarlier(dated, span, listed))
+                .thenCombine(
+                        ask(index - 1, (span, listed) -> ifEndedLater(dated, span, listed)),
+                        (later, earlier) -> later.or(() -> earlier).orElse(usual));
+    }
+
+    private CompletionStage<Optional<Choice>> ask(
+            int index, BiFunction<Window.Span, HistoryAnswer.Listed, Optional<Choice>> judge) {
+        if (index < 0 || index >= window.spans().size()) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        Window.Span span = window.spans().get(index);
+        return histories
+                .commits(span.base().timeline(), time, Optional.empty(), 0)
+                .thenApply(listed -> judge.apply(span, listed))
+                .exceptionally(failure -> Optional.of(new Choice(span, List.of(span.first(), span.end())))
+                        .filter(doubt -> isFuture(span.since())));
+    }
+
+    private Optional<Choice> ifBegunEarlier(Window.Span dated, Window.Span later, HistoryAnswer.Listed listed) {
+        Lsn cut = listed.earliest().orElse(later.first());
+        boolean hadCommits = cut.isAfter(later.first())
+                || listed.commits().setBackTo().filter(time::isAfter).isPresent();
+        if (hadCommits && isFuture(later.since())) {
+            return Optional.of(new Choice(later, List.of()));
+        }
+        boolean isAmbiguous = isFuture(later.since()) || (hadCommits && ClusterClock.isAhead(later.since(), time));
+        return Optional.of(new Choice(dated, List.of(dated.end(), cut))).filter(doubt -> isAmbiguous);
+    }
+
+    private Optional<Choice> ifEndedLater(Window.Span dated, Window.Span earlier, HistoryAnswer.Listed listed) {
+        return listed.commits()
+                .lastCommitAt()
+                .filter(last -> ClusterClock.isAhead(last, time) && !isFuture(last))
+                .map(last -> new Choice(dated, List.of(listed.earliest().orElse(earlier.end()), dated.first())));
+    }
+
+    private boolean isFuture(Instant stamp) {
+        return ClusterClock.isAhead(stamp, window.latest());
+    }
+}

@@ -2,6 +2,7 @@ package io.spg99.cluster.kubernetes;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -118,7 +119,8 @@ public final class PodTokens {
     }
 
     private synchronized JsonNode keys() throws IOException {
-        if (!clock.instant().isBefore(keptUntil)) {
+        if (!clock.instant().isBefore(keptUntil)
+                || ClusterClock.isAhead(keptUntil, clock.instant().plus(KEEP_KEYS))) {
             try {
                 keys = Optional.of(source.fetch());
             } catch (IOException e) {

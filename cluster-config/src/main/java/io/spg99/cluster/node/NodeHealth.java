@@ -13,7 +13,7 @@ import io.spg99.lifecycle.http.Health.Problem;
 import io.spg99.lifecycle.http.KeyRotation.Status;
 import io.spg99.lifecycle.scrub.Scrubber;
 import io.spg99.storage.safekeeper.SafekeeperId;
-import io.spg99.storage.time.ClusterClock;
+import io.spg99.storage.time.SteadyClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +89,7 @@ final class NodeHealth implements Health {
                 databases::describe,
                 () -> catalog.operations().runningWithoutReports(WATCHED_OPERATIONS),
                 checks::onStalls,
-                ClusterClock.CLOCK);
+                SteadyClock.CLOCK);
         node.spawn(StallWatch.create(ports, node.config().getDuration("spg99.health.operation-stall")), "stall-watch");
         ActorSystem<?> system = node.system();
         system.scheduler()

@@ -1,5 +1,6 @@
 package io.spg99.compute.capacity;
 
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -110,7 +111,7 @@ public final class Charge {
     }
 
     boolean isLeaving(Instant now) {
-        return ending || askedToSleep.isAfter(now.minus(ANSWER_LIMIT));
+        return ending || (askedToSleep.isAfter(now.minus(ANSWER_LIMIT)) && !ClusterClock.isAhead(askedToSleep, now));
     }
 
     boolean isIdle(CapacitySettings settings, Instant now) {

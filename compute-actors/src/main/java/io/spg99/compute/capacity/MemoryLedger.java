@@ -1,5 +1,6 @@
 package io.spg99.compute.capacity;
 
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -101,7 +102,10 @@ public final class MemoryLedger {
     }
 
     private void releaseKept(Instant now) {
-        kept.values().removeIf(entry -> entry.until().isBefore(now) && admitted.remove(entry.charge()));
+        kept.values()
+                .removeIf(entry ->
+                        (entry.until().isBefore(now) || ClusterClock.isAhead(entry.until(), now.plus(KEEP_TIME)))
+                                && admitted.remove(entry.charge()));
     }
 
     public synchronized Room room() {

@@ -1,6 +1,7 @@
 package io.spg99.compute.log;
 
 import io.spg99.storage.postgres.PostgresMajor;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -154,7 +155,7 @@ public final class TenantLog {
         }
         Instant now = clock.instant();
         Instant earliest = now.minus(PER_LINE.multipliedBy(WAITING));
-        Instant next = (due.isBefore(earliest) ? earliest : due).plus(PER_LINE);
+        Instant next = (due.isBefore(earliest) || ClusterClock.isAhead(due, now) ? earliest : due).plus(PER_LINE);
         if (next.isAfter(now) || waiting.size() >= WAITING) {
             dropped++;
             return;

@@ -4,6 +4,7 @@ import static io.spg99.lifecycle.catalog.Queries.query;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -187,7 +188,9 @@ public final class ApiKeys {
     }
 
     private static boolean isOld(Optional<Instant> lastUsedAt, Instant now) {
-        return lastUsedAt.filter(last -> last.plus(LAST_USED_STEP).isAfter(now)).isEmpty();
+        return lastUsedAt
+                .filter(last -> last.plus(LAST_USED_STEP).isAfter(now) && !ClusterClock.isAhead(last, now))
+                .isEmpty();
     }
 
     /** One of those that there are, valid or not. */

@@ -73,11 +73,13 @@ public final class MeterRows implements MeterStore {
     private final Sql sql;
     private final UsageRows usage;
     private final Clock clock;
+    private final FutureRows futureRows;
 
     MeterRows(Sql sql, UsageRows usage, Clock clock) {
         this.sql = sql;
         this.usage = usage;
         this.clock = clock;
+        this.futureRows = new FutureRows(clock);
     }
 
     private static String each(Function<Figure, String> text) {
@@ -155,6 +157,7 @@ public final class MeterRows implements MeterStore {
                         forget(connection, "wake WHERE at < ?", now.minus(Resolution.LONGEST));
                         // Whoever has not written for a day is gone: nothing of his is sent again.
                         forget(connection, "usage_writer WHERE at < ?", now.minus(Duration.ofDays(1)));
+                        futureRows.correct(connection, clock.instant());
                         UsageRows.noteStored(connection, now);
                         Queries.update(connection, WRITE_HEARTBEAT, now, now.minus(HEARTBEAT));
                     }

@@ -4,6 +4,7 @@ import io.spg99.gateway.login.TenantDirectory.Database;
 import io.spg99.gateway.login.TenantDirectory.Tenant;
 import io.spg99.gateway.wire.SqlError;
 import io.spg99.storage.thread.Delay;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,13 +96,14 @@ final class TenantLogins {
                     : ask(login, now, before == null ? Optional.empty() : before.known());
         }
         return question.known()
-                .filter(known -> known.since().plus(knownFor).isAfter(now))
+                .filter(known -> known.since().plus(knownFor).isAfter(now) && !ClusterClock.isAhead(known.since(), now))
                 .map(known -> orLast(question.answer(), known))
                 .orElse(question.answer());
     }
 
     private boolean holds(Kept question, Instant now) {
         return !question.asked().equals(VOID)
+                && !ClusterClock.isAhead(question.asked(), now)
                 && (!question.answer().isDone() || question.asked().plus(ttl).isAfter(now));
     }
 

@@ -45,6 +45,8 @@ import java.sql.Statement;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -55,6 +57,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -980,22 +983,55 @@ class CatalogTest {
                         .total());
     }
 
-@Test
-void givenAJobTimeThatWasSavedByAClockThatWasAhead_whenItIsCorrected_thenOnlyThatDatabaseIsDue() throws SQLException {
-Tenant tenant = get(catalog.tenants().create("demo")).tenant();
-DatabaseRows rows = catalog.databases();
-DatabaseSpec right = spec(tenant, "right");
-DatabaseSpec wrong = spec(tenant, "wrong");
-List.of(right, wrong).forEach(spec -> get(rows.add(spec)));
-Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(30));
-Optional<Instant> next = Optional.of(ahead.instant().plusSeconds(60));
-get(rows.nextJob(right.databaseId(), 2, 1, next));
-try (Catalog early = Catalog.open(settings(Duration.ZERO), new MasterKey(key, RANDOM), RANDOM, ahead)) {
-get(early.databases().nextJob(wrong.databaseId(), 2, 1, next));
-}
+    @Test
+    void givenAJobTimeThatWasSavedByAClockThatWasAhead_whenItIsCorrected_thenOnlyThatDatabaseIsDue()
+            throws SQLException {
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        DatabaseRows rows = catalog.databases();
+        DatabaseSpec right = spec(tenant, "right");
+        DatabaseSpec wrong = spec(tenant, "wrong");
+        List.of(right, wrong).forEach(spec -> get(rows.add(spec)));
+        Clock ahead = Clock.offset(Clock.systemUTC(), Duration.ofDays(30));
+        Optional<Instant> next = Optional.of(ahead.instant().plusSeconds(60));
+        get(rows.nextJob(right.databaseId(), 2, 1, next));
+        try (Catalog early = Catalog.open(settings(Duration.ZERO), new MasterKey(key, RANDOM), RANDOM, ahead)) {
+            get(early.databases().nextJob(wrong.databaseId(), 2, 1, next));
+        }
 
-get(rows.jobs().markSavedInFuture());
+        get(rows.jobs().markSavedInFuture());
 
-assertEquals(List.of(wrong.databaseId()), get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream().map(JobRows.Due::databaseId).toList());
-}
+        assertEquals(
+                List.of(wrong.databaseId()),
+                get(rows.jobs().due(new JobRows.Due("", Instant.EPOCH), 10)).stream()
+                        .map(JobRows.Due::databaseId)
+                        .toList());
+    }
+
+    @Test
+    void givenACatalogWhoseClockWasAhead_whenItIsCorrected_thenLoginsAreReadAgainAndTheHeartbeatGoesOn()
+            throws SQLException {
+        Instant present = Instant.now();
+        AtomicReference<Instant> time = new AtomicReference<>(present.plus(Duration.ofDays(30)));
+        InstantSource clock = time::get;
+        Tenant tenant = get(catalog.tenants().create("demo")).tenant();
+        try (Catalog node = Catalog.open(
+                        settings(Duration.ofMinutes(1)),
+                        new MasterKey(key, RANDOM),
+                        RANDOM,
+                        clock.withZone(ZoneOffset.UTC));
+                Connection connection = DriverManager.getConnection(url, "postgres", "")) {
+            get(node.metrics().tidy());
+            get(node.directory().find(tenant.pgUser(), "app"));
+            DatabaseSpec app = spec(tenant, "app");
+            get(catalog.databases().add(app));
+
+            time.set(present);
+            get(node.metrics().tidy());
+
+            assertEquals(
+                    app.databaseId(),
+                    idOfApp(get(node.directory().find(tenant.pgUser(), "app")).orElseThrow()));
+            assertFalse(Queries.exists(connection, "SELECT FROM catalog.usage_writer WHERE at > now()"));
+        }
+    }
 }

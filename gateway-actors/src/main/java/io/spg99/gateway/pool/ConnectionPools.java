@@ -2,6 +2,7 @@ package io.spg99.gateway.pool;
 
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -405,6 +406,7 @@ public final class ConnectionPools {
     private void onDue() {
         watched = Instant.MAX;
         Instant now = clock.instant();
+        restartFuturePeriods(now);
         waiting.values().removeIf(waiter -> !waiter.expires().isAfter(now));
         demanded = demanded && !waiting.isEmpty();
         int before = leases.size();
@@ -418,6 +420,17 @@ public final class ConnectionPools {
             idleSince = now;
             reportIfIdle();
         }
+    }
+
+    /** After the clock was set back, these would keep the database awake until the wrong time has come. */
+    private void restartFuturePeriods(Instant now) {
+        Instant expiry = expiry();
+        idleSince = ClusterClock.isAhead(idleSince, now) ? now : idleSince;
+        leases.replaceAll((holder, held) -> ClusterClock.isAhead(held.expires(), expiry)
+                ? new Held(held.replyTo(), held.connections(), held.queue(), held.idle(), expiry)
+                : held);
+        waiting.replaceAll((holder, waiter) ->
+                ClusterClock.isAhead(waiter.expires(), expiry) ? new Waiter(waiter.replyTo(), expiry) : waiter);
     }
 
     private void reportIfIdle() {

@@ -2,6 +2,7 @@ package io.spg99.cluster.health;
 
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.lifecycle.http.Health.Problem;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,9 +42,10 @@ public final class ProblemHistory {
         for (Fault fault : faults) {
             Key key = new Key(fault.kind(), fault.node(), fault.subject());
             Entry known = entries.get(key);
-            Instant since = known == null
-                    ? now.truncatedTo(ChronoUnit.MILLIS)
-                    : known.problem().since();
+            Instant since =
+                    known == null || ClusterClock.isAhead(known.problem().since(), now)
+                            ? now.truncatedTo(ChronoUnit.MILLIS)
+                            : known.problem().since();
             next.putIfAbsent(
                     key,
                     new Entry(

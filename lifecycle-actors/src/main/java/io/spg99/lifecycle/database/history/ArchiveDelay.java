@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.history;
 
 import io.spg99.lifecycle.metrics.RoutineCommits;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -29,7 +30,9 @@ final class ArchiveDelay {
             cautiousUntil = now.plus(CAUTION);
         }
         Instant since = waitingSince.orElse(now);
-        boolean waits = now.isAfter(cautiousUntil) && now.isBefore(since.plus(LIMIT));
+        boolean waits = (now.isAfter(cautiousUntil) || ClusterClock.isAhead(cautiousUntil, now.plus(CAUTION)))
+                && !ClusterClock.isAhead(since, now)
+                && now.isBefore(since.plus(LIMIT));
         waitingSince = waits ? Optional.of(since) : Optional.empty();
         return waits;
     }

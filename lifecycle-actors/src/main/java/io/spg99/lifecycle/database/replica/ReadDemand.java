@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.replica;
 
 import io.spg99.gateway.lease.ReplicaDemand;
 import io.spg99.gateway.lease.ReplicaRoutes;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -42,7 +43,8 @@ final class ReadDemand {
     /** @param idleTimeout zero for never */
     void expire(Duration idleTimeout, Instant now) {
         reports.values()
-                .removeIf(report -> report.at().plus(ReplicaRoutes.VALIDITY).isBefore(now));
+                .removeIf(report -> report.at().plus(ReplicaRoutes.VALIDITY).isBefore(now)
+                        || ClusterClock.isAhead(report.at(), now));
         if (!idleTimeout.isZero()) {
             neededAt.values()
                     .removeIf(at -> at.plus(idleTimeout).isBefore(now)

@@ -18,6 +18,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Clock;
 import java.time.Duration;
@@ -180,6 +181,9 @@ final class Replicas extends AbstractBehavior<Replicas.Command> {
     }
 
     private Behavior<Command> onCommand(Command command) {
+        if (ClusterClock.isAhead(now, services.clock().instant())) {
+            nextStart = Instant.MIN;
+        }
         now = services.clock().instant();
         switch (command) {
             case FromGateway from -> onDemand(from.demand());

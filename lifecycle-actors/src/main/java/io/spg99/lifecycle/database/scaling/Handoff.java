@@ -35,6 +35,7 @@ import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;
@@ -366,7 +367,7 @@ public final class Handoff {
         } else if (notBefore.isEmpty()) {
             notBefore = Optional.of(now.plus(READABLE_LIMIT));
         }
-        return !now.isBefore(notBefore.get());
+        return !now.isBefore(notBefore.get()) || ClusterClock.isAhead(notBefore.get(), now.plus(READABLE_LIMIT));
     }
 
     private boolean caughtUp(GenerationEvent.Followed followed) {

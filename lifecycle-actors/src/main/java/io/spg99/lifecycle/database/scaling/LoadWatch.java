@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.scaling;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.lifecycle.autoscale.LoadSample;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -41,7 +42,8 @@ final class LoadWatch {
      */
     Optional<LoadSample> add(GenerationEvent.Load load, int waiting, Instant now) {
         Optional<LoadSample> made = Optional.empty();
-        if (last.filter(before -> before.load().generation() == load.generation())
+        if (last.filter(before ->
+                        before.load().generation() == load.generation() && !ClusterClock.isAhead(before.at(), now))
                 .isEmpty()) {
             samples.clear();
         } else {

@@ -8,6 +8,7 @@ import io.spg99.lifecycle.metrics.Meter;
 import io.spg99.lifecycle.metrics.MeterBook;
 import io.spg99.lifecycle.metrics.Resolution;
 import io.spg99.lifecycle.metrics.Sample;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -101,6 +102,7 @@ public final class DatabaseMeter {
         book.used(databaseId, awake * profile.cpus(), 0);
         Duration interval = usedSince ? MeterBook.STEP : IDLE_INTERVAL;
         boolean due = before.isEmpty()
+                || ClusterClock.isAhead(asked, now)
                 || ((usedSince || serverConnections > 0)
                         && !asked.plus(interval).isAfter(now));
         if (due) {

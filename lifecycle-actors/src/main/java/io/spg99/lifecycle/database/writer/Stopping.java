@@ -29,6 +29,7 @@ import io.spg99.lifecycle.database.timeline.StorageProgress;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.usage.DatabaseMeter;
 import io.spg99.lifecycle.database.usage.SleepMaintenance;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -153,7 +154,7 @@ public final class Stopping {
         Duration half = database.spec().tunables().idleTimeout().dividedBy(2);
         Duration crossing = half.compareTo(MAX_CROSSING) < 0 ? half : MAX_CROSSING;
         boolean usedMeanwhile = demand.lastUsed()
-                .filter(used -> used.plus(crossing).isAfter(actor.now()))
+                .filter(used -> used.plus(crossing).isAfter(actor.now()) && !ClusterClock.isAhead(used, actor.now()))
                 .isPresent();
         return !usedMeanwhile && !freezingForSleep && isUnneeded(database, idle.generation());
     }

@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -99,6 +100,18 @@ public final class LineageChunks {
 
     /** See {@link WalArchive#lineage}. */
     WalHistory complete(WalHistory known, Lsn from, Lsn to) throws IOException {
+        try {
+            return withChunks(known, from, to);
+        } catch (MissingWalException e) {
+            // The archive of an older release gets its chunks only after the wake at which the Safekeepers cut.
+            WalHistory stored = readHistoryFile(objects.list())
+                    .filter(file -> file.terms().contains(known.first()))
+                    .orElse(known);
+            return withChunks(known.precededBy(stored), from, to);
+        }
+    }
+
+    private WalHistory withChunks(WalHistory known, Lsn from, Lsn to) throws IOException {
         if (!known.lacks(from)) {
             return known;
         }
@@ -177,7 +190,9 @@ public final class LineageChunks {
         List<Chunk> chunks = parse(objects.store().list(prefix).stream()
                 .filter(key -> key.endsWith(COPY))
                 .toList());
-        WalHistory lineage = closed.isCut() ? withHistoryFile(listing, closed) : closed;
+        WalHistory lineage = closed.isCut()
+                ? readHistoryFile(listing).map(closed::precededBy).orElse(closed)
+                : closed;
         long bytes = 0;
         Lsn from = endFrom(chunks, Lsn.max(beginOf(lineage), listing.deletedBefore()));
         while (lineage.terms().size() > 1 && from.isBefore(lineage.last().begin())) {
@@ -190,16 +205,15 @@ public final class LineageChunks {
     }
 
     /** A damaged history file must not stop the archive. Its terms before a cut are usually in chunks already. */
-    private WalHistory withHistoryFile(ArchiveListing listing, WalHistory lineage) throws IOException {
+    private Optional<WalHistory> readHistoryFile(ArchiveListing listing) throws IOException {
         if (listing.histories().isEmpty()) {
-            return lineage;
+            return Optional.empty();
         }
         try {
-            return lineage.precededBy(
-                    objects.readHistory(Lsn.ZERO, listing.histories().getLast()));
+            return Optional.of(objects.readHistory(Lsn.ZERO, listing.histories().getLast()));
         } catch (DamagedWalException e) {
-            LOG.info("a damaged history file is replaced: {}", e.getMessage());
-            return lineage;
+            LOG.info("a damaged history file is ignored: {}", e.getMessage());
+            return Optional.empty();
         }
     }
 

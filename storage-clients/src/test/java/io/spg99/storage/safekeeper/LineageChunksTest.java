@@ -95,6 +95,20 @@ class LineageChunksTest {
     }
 
     @Test
+    void givenAnOlderReleasesArchive_whenOnlyTheSafekeepersHaveCut_thenItsHistoryFileGivesTheTerms()
+            throws IOException {
+        storeAsFormat11(20);
+
+        WalHistory found = archive.lineage(lineage(15, 22), beginOf(3), beginOf(23));
+
+        assertEquals(lineage(3, 22), found.fromGeneration(3));
+        assertThrows(
+                MissingWalException.class,
+                () -> archive.lineage(lineage(22, 23), beginOf(3), beginOf(24)),
+                "the file does not say what lies between its last term and the cut");
+    }
+
+    @Test
     void whenWalExpires_thenItsTermsAreNeitherStoredNorKept() throws IOException {
         storeAsFormat11(20_000);
         archive.deleteBefore(beginOf(12_000));

@@ -214,6 +214,13 @@ public final class LineageChunks {
         } catch (DamagedWalException e) {
             LOG.info("a damaged history file is ignored: {}", e.getMessage());
             return Optional.empty();
+        } catch (FileNotFoundException e) {
+            // Another writer has usually replaced it since the listing.
+            ArchiveListing later = objects.list();
+            if (later.histories().equals(listing.histories())) {
+                throw e;
+            }
+            return readHistoryFile(later);
         }
     }
 

@@ -109,6 +109,21 @@ class LineageChunksTest {
     }
 
     @Test
+    void whenAnotherWriterReplacesTheListedHistoryFile_thenTheWalIsStored_andNoTermIsLost() throws IOException {
+        storeAsFormat11(7);
+        bucket.watcher = (request, key) -> {
+            if (key.endsWith(WalFiles.historyName(7))) {
+                bucket.watcher = (later, other) -> {};
+                store(writer(Integer.MAX_VALUE), 1, 8);
+            }
+        };
+
+        store(writer(5), 5, 9);
+
+        assertHasTerms(2, 9);
+    }
+
+    @Test
     void whenWalExpires_thenItsTermsAreNeitherStoredNorKept() throws IOException {
         storeAsFormat11(20_000);
         archive.deleteBefore(beginOf(12_000));

@@ -96,9 +96,7 @@ final class WalCopy {
 
     /** The copy may have older WAL than the source, whose terms are only in the history file that is replaced here. */
     private void copyLineage() throws IOException {
-        Lsn begin = targetBegin();
-        objects.copy(key ->
-                part(CHUNK, 1, key).map(WalCopy::lsn).filter(begin::isBefore).isPresent());
+        copyChunks(objects);
         for (StoredObject history : objects.missing(HISTORY.asPredicate())) {
             Optional<Download> download = transfers.download(history.key());
             if (download.isPresent()) {
@@ -109,10 +107,21 @@ final class WalCopy {
         }
     }
 
+    private void copyChunks(Comparison listed) throws IOException {
+        Lsn begin = targetBegin();
+        listed.copy(key ->
+                part(CHUNK, 1, key).map(WalCopy::lsn).filter(begin::isBefore).isPresent());
+    }
+
     private void keepLineageBefore(Download history) throws IOException {
-        transfers.guard().check();
-        new WalArchive(transfers.target(), timeline, ANY_SEGMENT_SIZE, transfers.parallel())
-                .keepLineageBefore(readHistory(history.key(), history.file()));
+        WalHistory next = readHistory(history.key(), history.file());
+        if (next.isCut()) {
+            WalArchive target = new WalArchive(transfers.target(), timeline, ANY_SEGMENT_SIZE, transfers.parallel());
+            // A listing can have this file but miss its chunk. The copy's own would take that name, with fewer terms.
+            copyChunks(new Comparison(transfers, target.chunks().prefix()));
+            transfers.guard().check();
+            target.keepLineageBefore(next);
+        }
     }
 
     /** @throws IllegalArgumentException if the file is damaged */

@@ -12,11 +12,18 @@ import io.spg99.storage.backup.CopyPass.Checked;
 import io.spg99.storage.backup.FakePlatform.Database;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.postgres.WalFiles;
 import io.spg99.storage.retention.HistoryChecker;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalArchive;
+import io.spg99.storage.safekeeper.WalSupplier;
 import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.snapshot.SampleObjects;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -298,6 +305,34 @@ class CopyPassTest {
         platform.bucket.deleteAll(platform.snapshots("broken").manifests());
         assertEquals(Set.of("broken"), pass(copy).lost());
         assertEquals(Optional.of(platform.databases()), platform.catalogIn(copy), "a new database holds up nothing");
+    }
+
+    @Test
+    void whenAListingHasTheFirstCutHistoryFileButNotItsChunk_thenTheCopyHasEveryTerm() throws IOException {
+        passAndCheck(copy);
+        TimelineBase base = platform.database("shop").base();
+        Lsn end = platform.database("shop").end();
+        WalHistory whole = base.history().append(2, base.end()).append(3, end).append(500, end.plus(8));
+        WalArchive source = new WalArchive(platform.bucket, base.timeline(), base.segmentSize());
+        WalSupplier wal = (from, to, sink) -> sink.accept(from, ByteBuffer.allocate((int) to.minus(from)));
+        source.store(base, whole, end.plus(16), true, wal);
+        source.store(base, whole.fromGeneration(500).append(501, end.plus(16)), end.plus(24), true, wal);
+        WatchedStore later = platform.bucket.duplicate();
+        platform.bucket.deleteAll(source.chunks().prefix());
+        platform.bucket.reads = key -> {
+            if (key.endsWith(WalFiles.historyName(501))) {
+                for (String chunk : later.list(source.chunks().prefix())) {
+                    platform.bucket.putIfAbsent(chunk, later.content(chunk));
+                }
+            }
+        };
+
+        passAndCheck(copy);
+        passAndCheck(copy);
+
+        WalArchive copied = new WalArchive(copy, base.timeline(), base.segmentSize());
+        assertEquals(
+                3, copied.lineage(copied.end(base).history(), end, end.plus(8)).generationAt(end));
     }
 
     @Test

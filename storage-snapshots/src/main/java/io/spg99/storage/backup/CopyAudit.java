@@ -95,7 +95,7 @@ record CopyAudit(Transfers transfers, Comparison objects) {
                     case DAMAGED -> left.add(key);
                     case UNUSED -> LOG.debug("nothing needs a damaged object of the copy: object={}", key);
                 }
-            } else if (finding.fault() == Fault.DAMAGED && transfers.replace(key)) {
+            } else if (finding.fault() == Fault.DAMAGED && (transfers.replace(key) || mendChunk(key))) {
                 transfers.progress().onMended(key);
             } else if (WalCopy.isSuperseded(key, objects.sourceKeys())) {
                 // The check of the copy finds the gap, if no other object has this WAL.
@@ -107,5 +107,24 @@ record CopyAudit(Transfers transfers, Comparison objects) {
             }
         }
         return left;
+    }
+
+    /** The copy keeps chunks of a lineage longer than the source, and makes some itself, so it uses its own twin. */
+    private boolean mendChunk(String key) throws IOException {
+        if (!key.contains("/lineage/")) {
+            return false;
+        }
+        Path file = transfers.newFile();
+        try {
+            boolean intact =
+                    Transfers.fetch(transfers.target(), ObjectCheck.twinOf(key).orElseThrow(), file)
+                            && ObjectCheck.isIntact(transfers.target(), key, file);
+            if (intact) {
+                transfers.replace(new Transfers.Download(key, file, false));
+            }
+            return intact;
+        } finally {
+            Files.deleteIfExists(file);
+        }
     }
 }

@@ -8,9 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.backup.CopyPass.Checked;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.safekeeper.LineageChunks;
+import io.spg99.storage.safekeeper.WalArchive;
 import io.spg99.storage.snapshot.ManifestHeads;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -141,6 +144,25 @@ class CopyVerificationTest {
                         && !key.contains(FakePlatform.CATALOG.timeline().value()))
                 .toList();
         return keys.get(random.nextInt(keys.size()));
+    }
+
+    @Test
+    void givenADamagedChunkThatOnlyTheCopyHas_thenItsTwinMendsIt() throws IOException {
+        assertEquals(Set.of(), pass(WEEK));
+        WalArchive archive = new WalArchive(copy, timeline("shop"), FakePlatform.SEGMENT);
+        archive.keepLineageBefore(WalHistory.of(3, platform.database("shop").end()));
+        LineageChunks.Chunk chunk = archive.chunks().list().getFirst();
+        Map<String, String> intact = checksums(copy);
+
+        for (String key : List.of(chunk.key(), chunk.copyKey())) {
+            harm(copy, key, Harm.TRUNCATED);
+            assertEquals(Set.of(), pass(Duration.ZERO));
+            assertEquals(intact, checksums(copy));
+        }
+
+        harm(copy, chunk.key(), Harm.TRUNCATED);
+        harm(copy, chunk.copyKey(), Harm.TRUNCATED);
+        assertEquals(Set.of("shop"), pass(Duration.ZERO));
     }
 
     @Test

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -183,8 +184,12 @@ final class DiskCache {
     }
 
     void removeObject(String key) {
-        index.chunksOf(PageKeys.timelineOf(key)).stream()
-                .filter(chunk -> chunk.key().equals(key))
+        removeObjects(PageKeys.timelineOf(key), key::equals);
+    }
+
+    void removeObjects(TimelineId timeline, Predicate<String> keys) {
+        index.chunksOf(timeline).stream()
+                .filter(chunk -> keys.test(chunk.key()))
                 .forEach(this::remove);
     }
 

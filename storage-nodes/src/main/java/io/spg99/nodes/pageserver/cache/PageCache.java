@@ -219,7 +219,16 @@ public final class PageCache extends ForwardingObjectStore {
         }
         byte[] content = bucket.readAtMost(new ObjectRange(chunk.key(), chunk.start(), Chunk.SIZE));
         cache.put(chunk, content);
+        removeReplacedShutdownStates(chunk);
         return content;
+    }
+
+    /** A compute deletes them directly in the bucket, so each wake would leave one here. */
+    private void removeReplacedShutdownStates(Chunk added) {
+        String prefix = PageKeys.shutdownStates(added.timeline());
+        if (added.key().startsWith(prefix)) {
+            cache.removeObjects(added.timeline(), key -> key.startsWith(prefix) && key.compareTo(added.key()) < 0);
+        }
     }
 
     @Override

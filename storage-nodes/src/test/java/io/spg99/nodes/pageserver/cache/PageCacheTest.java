@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.StoredObject;
+import io.spg99.storage.pages.PageKeys;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
@@ -97,6 +98,20 @@ class PageCacheTest {
         assertEquals(0, read(new ObjectRange(key, 0, Chunk.SIZE)));
         assertEquals(1, files().size());
         assertEquals(2, read(new ObjectRange(key, Chunk.SIZE - 5, 15)), "only the part in the second chunk is missing");
+    }
+
+    @Test
+    void givenManyWakes_whenEachShutdownStateIsRead_thenOnlyTheLastStaysCached() throws IOException {
+        String layer = bucket.addLayer(ONE, 10).key();
+        cache.open(layer).close();
+        for (int wake = 1; wake <= 3; wake++) {
+            String key = PageKeys.shutdownStates(ONE) + wake;
+            bucket.putIfAbsent(key, new byte[10]);
+            cache.open(key).close();
+
+            assertTrue(cache.contains(key) && cache.contains(layer));
+            assertEquals(2, files().size());
+        }
     }
 
     @Test

@@ -141,6 +141,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** When the timer comes, if there is one. */
     private Instant due = Instant.EPOCH;
 
+    /** Starts postpone the next snapshot until then at most. Otherwise each of a series would replay all the earlier ones. */
+    private Optional<Instant> postponedUntil = Optional.empty();
+
     /** Work that failed is not tried again before. */
     private Instant pause = Instant.EPOCH;
 
@@ -316,11 +319,13 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         boolean soon = required || enough;
         // A writer that goes on writing is not starting, and a delay would only lengthen its recovery.
         Duration delay = enough && !next.over() && !anew ? Duration.ZERO : settings.delay();
-        schedule(
-                next.booting()
-                        ? now.plus(settings.bootLimit())
-                        : soon ? now.plus(delay) : since.plus(settings.mostAge()),
-                anew);
+        Instant wanted = next.booting()
+                ? now.plus(settings.bootLimit())
+                : soon ? now.plus(delay) : since.plus(settings.mostAge());
+        if (anew && postponedUntil.isEmpty()) {
+            postponedUntil = Optional.of(now.plus(settings.bootLimit()));
+        }
+        schedule(postponedUntil.filter(wanted::isAfter).orElse(wanted), anew);
     }
 
     /** Not later than it was set already, unless it is set anew: a busy writer is told of every second. */
@@ -348,6 +353,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
 
     private void start(RedoJob job, RedoPool pool) {
         timers.cancel(Due.INSTANCE);
+        postponedUntil = Optional.empty();
         Lsn from = Lsn.min(job.end(), snapshotEnd(latest.orElseThrow()));
         RedoPool.Watch watch = pool.watch(() -> maker.serverCpu(timeline));
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));

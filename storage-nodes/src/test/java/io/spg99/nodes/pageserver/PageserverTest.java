@@ -475,6 +475,20 @@ class PageserverTest {
     }
 
     @Test
+    void givenStartsWithoutAPause_whenWorkIsDue_thenTheyDoNotPostponeItForEver() {
+        // No pause between two starts is as long as the delay.
+        PageserverSettings settings =
+                new PageserverSettings(1, 16, NEVER, 1, 4 << 20, NEVER, NEVER, Duration.ofMillis(500), NEVER, NEVER);
+        ActorRef<PageserverCommand> busy = KIT.spawn(Pageserver.create(settings, maker, Clock.systemUTC()));
+
+        Awaitility.await().until(() -> {
+            advance(busy, 0x1001000, true, true);
+            advance(busy, 0x1001000, true, false);
+            return !maker.jobs.isEmpty();
+        });
+    }
+
+    @Test
     void givenWorkThatFails_whenSomeTimeHasPassed_thenItIsTriedAgainWithWhatIsNewestThen() throws Exception {
         maker.failures.set(2);
         advance(0x1001000, true);

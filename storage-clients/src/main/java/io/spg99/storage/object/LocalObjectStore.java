@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -25,6 +27,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -240,16 +243,50 @@ public final class LocalObjectStore implements ObjectStore {
                 .toList();
     }
 
+    /** Reads only the names of the earlier entries, which costs far less than their attributes. */
+    @Override
+    public List<String> listAfter(String prefix, String after) throws IOException {
+        Optional<Path> directory = directoryOf(prefix);
+        if (directory.isEmpty()) {
+            return List.of();
+        }
+        String above = prefix.substring(0, prefix.lastIndexOf('/') + 1);
+        List<ListedObject> found = new ArrayList<>();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory.get())) {
+            for (Path entry : entries) {
+                String key = above + entry.getFileName();
+                if (key.compareTo(after) > 0 || after.startsWith(key)) {
+                    found.addAll(walk(entry, prefix));
+                }
+            }
+        } catch (NoSuchFileException e) {
+            return List.of();
+        } catch (DirectoryIteratorException e) {
+            throw new IOException("cannot list objects: prefix=" + prefix, e);
+        }
+        return found.stream()
+                .map(ListedObject::key)
+                .filter(key -> key.compareTo(after) > 0)
+                .sorted()
+                .toList();
+    }
+
     private List<ListedObject> files(String prefix) throws IOException {
-        // Only the directory that the prefix names is walked, not the whole store.
+        Optional<Path> directory = directoryOf(prefix);
+        return directory.isPresent() ? walk(directory.get(), prefix) : List.of();
+    }
+
+    /** Returns the directory that has all objects with this prefix, if it exists. */
+    private Optional<Path> directoryOf(String prefix) throws IOException {
         int slash = prefix.lastIndexOf('/');
         Path directory = slash < 0 ? root : path(prefix.substring(0, slash));
         requireInPlace();
-        if (!is(directory, BasicFileAttributes::isDirectory)) {
-            return List.of();
-        }
+        return is(directory, BasicFileAttributes::isDirectory) ? Optional.of(directory) : Optional.empty();
+    }
+
+    private List<ListedObject> walk(Path start, String prefix) throws IOException {
         List<ListedObject> objects = new ArrayList<>();
-        Files.walkFileTree(directory, new SimpleFileVisitor<>() {
+        Files.walkFileTree(start, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path found, BasicFileAttributes attributes) {
                 return found.equals(temporary) ? FileVisitResult.SKIP_SUBTREE : FileVisitResult.CONTINUE;

@@ -50,6 +50,24 @@ class LocalObjectStoreTest {
     }
 
     @Test
+    void aListingAfterAKeyIsThatPartOfTheWholeListing(@TempDir Path other) throws IOException {
+        ObjectStore objects = new LocalObjectStore(other);
+        List<String> keys = List.of("a/b-1", "a/b/1", "a/b/2", "a/b0", "a/c", "d");
+        for (String key : keys) {
+            objects.putIfAbsent(key, new byte[0]);
+        }
+        for (String prefix : List.of("", "a/", "a/b", "a/b/", "d/", "none/")) {
+            for (String after : keys) {
+                assertEquals(
+                        keys.stream()
+                                .filter(key -> key.startsWith(prefix) && key.compareTo(after) > 0)
+                                .toList(),
+                        objects.listAfter(prefix, after));
+            }
+        }
+    }
+
+    @Test
     void givenAnObjectOrNone_whenReplaced_thenItHasTheNewContent() throws IOException {
         for (byte[] content : List.of(new byte[] {1, 2}, new byte[] {3})) {
             store.replace("repaired/a", Files.write(directory.resolve("file"), content));

@@ -25,6 +25,9 @@ public final class IndexCache {
     /** The heap that an entry needs beside its arrays: its key, its object and its place in the map. */
     private static final int OVERHEAD = 400;
 
+    /** The timelines whose newest manifest is remembered. Each takes about 250 bytes. */
+    private static final int MOST_TIMELINES = 10_000;
+
     /** A decoded part of an object. */
     interface Entry {
         long heapBytes();
@@ -41,6 +44,9 @@ public final class IndexCache {
 
     private final long capacity;
     private final RecentlyUsed<Source<?>, Entry> entries;
+
+    private final RecentlyUsed<TimelineId, String> newestManifests =
+            new RecentlyUsed<>(MOST_TIMELINES, name -> 1, System::nanoTime);
 
     /** The entries that some thread is reading now. Other threads wait for it instead of reading them too. */
     private final Map<Source<?>, CountDownLatch> loading = new HashMap<>();
@@ -61,8 +67,19 @@ public final class IndexCache {
         return entries.weight();
     }
 
-    /** Drops the indexes of a deleted timeline's layers. */
+    /** Returns the name of the manifest that was the newest at the last look. It only says where a listing can begin. */
+    Optional<String> lastNewest(TimelineId timeline) {
+        return newestManifests.get(timeline);
+    }
+
+    void noteNewest(Manifest manifest) {
+        newestManifests.remove(manifest.timeline());
+        newestManifests.putIfAbsent(manifest.timeline(), SnapshotStore.name(manifest));
+    }
+
+    /** Drops what is known about a deleted timeline and its layers. */
     public void forget(TimelineId timeline) {
+        newestManifests.remove(timeline);
         entries.removeAll(source ->
                 source instanceof LayerIndex.Source layer && layer.owner().equals(timeline));
     }

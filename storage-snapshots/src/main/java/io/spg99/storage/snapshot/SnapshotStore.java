@@ -92,7 +92,21 @@ public final class SnapshotStore {
      * before it, or the base image, and the archived WAL everything is there, if later.
      */
     public Optional<Manifest> newest() throws IOException {
-        return newestOf(names());
+        Optional<String> known = indexes.lastNewest(timeline);
+        List<String> recent =
+                known.isPresent() ? namesIn(manifests(), listFrom(manifests(), manifests() + known.get())) : List.of();
+        Optional<Manifest> newest = newestOf(recent);
+        if (newest.isEmpty()) {
+            newest = newestOf(
+                    names().stream().filter(name -> !recent.contains(name)).toList());
+        }
+        newest.ifPresent(indexes::noteNewest);
+        return newest;
+    }
+
+    /** Lists the keys from {@code first} on, and perhaps some that differ from it only in the last character. */
+    private List<String> listFrom(String prefix, String first) throws IOException {
+        return objects.listAfter(prefix, first.substring(0, first.length() - 1));
     }
 
     /** The newest snapshot that ends at or before {@code end}; empty if there is none. As {@link #newest}. */
@@ -119,7 +133,11 @@ public final class SnapshotStore {
 
     /** The names of manifests that follow a prefix in the keys of objects, oldest first. */
     public List<String> namesBelow(String prefix) throws IOException {
-        return objects.list(prefix).stream()
+        return namesIn(prefix, objects.list(prefix));
+    }
+
+    private static List<String> namesIn(String prefix, List<String> keys) {
+        return keys.stream()
                 .map(key -> key.substring(prefix.length()))
                 .filter(name -> NAME.matcher(name).matches())
                 .toList();
@@ -225,7 +243,7 @@ public final class SnapshotStore {
     private boolean publish(Manifest manifest, Optional<Manifest> before) throws IOException {
         // A collector may be deleting what the manifest shares with an outdated one, and a check could not tell.
         String first = manifests() + name(before.orElse(manifest));
-        List<String> listed = objects.listAfter(manifests(), first.substring(0, first.length() - 1));
+        List<String> listed = listFrom(manifests(), first);
         if (listed.contains(manifests() + name(manifest))) {
             return false;
         }
@@ -284,7 +302,7 @@ public final class SnapshotStore {
             return;
         }
         String first = Collections.min(required);
-        List<String> listed = objects.listAfter(layers(), first.substring(0, first.length() - 1));
+        List<String> listed = listFrom(layers(), first);
         // The manifest would bring back the damaged objects that the repair has done without.
         if (before.isPresent()
                 && listed.contains(new ReplacedManifests(this).key(name(before.get())))

@@ -377,16 +377,12 @@ public final class RedoWorker implements SnapshotMaker {
         if (!mayDelete.getAsBoolean()) {
             return true;
         }
-        SnapshotStore store = new SnapshotStore(objects, timeline);
-        try {
-            SnapshotRetention.Collected collected = retention.thin(store, clock.millis());
-            if (!collected.deleted().isEmpty()) {
-                LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
-            }
-            return collected.more();
-        } finally {
-            storedBytes.forget(timeline);
+        SnapshotRetention.Collected collected =
+                storedBytes.thin(timeline, objects, store -> retention.thin(store, clock.millis()));
+        if (!collected.deleted().isEmpty()) {
+            LOG.info("timeline={} objects deleted that no snapshot needs: {}", timeline, collected.deleted());
         }
+        return collected.more();
     }
 
     @Override

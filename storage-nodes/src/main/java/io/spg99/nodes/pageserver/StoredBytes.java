@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.object.ObjectStore;
+import io.spg99.storage.snapshot.SnapshotRetention;
 import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -13,8 +15,22 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class StoredBytes {
 
-    /** @param snapshotEnd of the newest snapshot that the sum includes */
-    private record Sum(Lsn snapshotEnd, long bytes) {}
+    /** A sum outlasts one thinning for each so many layers and manifests, so a costly listing is rare. */
+    private static final int OBJECTS_PER_THINNING = 200;
+
+    /** With the default grace period, a sum is corrected every six hours. */
+    private static final int MOST_THINNINGS = 36;
+
+    /**
+     * @param snapshotEnd of the newest snapshot that the sum includes
+     * @param thinnings   since the timeline was listed
+     */
+    private record Sum(Lsn snapshotEnd, long bytes, int thinnings) {}
+
+    @FunctionalInterface
+    interface Thinning {
+        SnapshotRetention.Collected run(SnapshotStore store) throws IOException;
+    }
 
     private final Map<TimelineId, Sum> sums = new ConcurrentHashMap<>();
 
@@ -27,10 +43,37 @@ final class StoredBytes {
      * @param added the bytes that the run stored
      */
     long add(TimelineId timeline, SnapshotStore store, Lsn from, Lsn to, long added) throws IOException {
-        Sum known = sums.get(timeline);
-        long bytes = known != null && known.snapshotEnd().equals(from) ? known.bytes() + added : store.storedBytes();
-        sums.put(timeline, new Sum(to, bytes));
+        Sum known = sums.computeIfPresent(
+                timeline,
+                (id, sum) -> sum.snapshotEnd().equals(from) ? new Sum(to, sum.bytes() + added, sum.thinnings()) : null);
+        if (known != null) {
+            return known.bytes();
+        }
+        long bytes = store.storedBytes();
+        sums.put(timeline, new Sum(to, bytes, 0));
         return bytes;
+    }
+
+    /** Runs a thinning, and subtracts what it deletes. The sum is dropped after a timeline's last thinning. Blocks. */
+    SnapshotRetention.Collected thin(TimelineId timeline, ObjectStore objects, Thinning thinning) throws IOException {
+        // A sum that is listed meanwhile may already lack some of the deleted objects.
+        boolean wasKnown = sums.containsKey(timeline);
+        DeletionMeter meter = new DeletionMeter(objects);
+        try {
+            SnapshotRetention.Collected collected = thinning.run(new SnapshotStore(meter, timeline));
+            int allowed = wasKnown && collected.more()
+                    ? Math.min(MOST_THINNINGS, meter.remaining() / OBJECTS_PER_THINNING)
+                    : 0;
+            sums.computeIfPresent(
+                    timeline,
+                    (id, sum) -> sum.thinnings() < allowed && meter.deletedBytes() <= sum.bytes()
+                            ? new Sum(sum.snapshotEnd(), sum.bytes() - meter.deletedBytes(), sum.thinnings() + 1)
+                            : null);
+            return collected;
+        } catch (IOException | RuntimeException e) {
+            forget(timeline);
+            throw e;
+        }
     }
 
     /** The next run lists the timeline. That also counts what computes have stored and deleted meanwhile. */

@@ -66,6 +66,12 @@ public final class LoopbackCluster implements AutoCloseable {
                 Optional.empty());
     }
 
+    /** Starts one node for each of these texts of HOCON, which name its bucket and override its roles and its ID. */
+    public static LoopbackCluster startEach(Path root, List<String> settings) throws IOException {
+        return start(
+                new LoopbackCluster(root, false), settings.size(), node -> settings.get(node - 1), Optional.empty());
+    }
+
     private static LoopbackCluster start(
             LoopbackCluster cluster, int count, IntFunction<String> settings, Optional<String> otherBuild)
             throws IOException {
@@ -154,6 +160,10 @@ public final class LoopbackCluster implements AutoCloseable {
     /** The first node's. */
     public ApiClient api() {
         return ApiClient.secured("https://" + address(1) + ":8443", MachineCluster.key(data(1)), authority());
+    }
+
+    public Metrics metrics(int node) throws IOException {
+        return nodes.get(node - 1).metrics();
     }
 
     public List<Long> nodePids() {

@@ -1,18 +1,11 @@
 package io.spg99.tests.fault;
 
-import io.spg99.storage.socket.SocketSecret;
-import io.spg99.storage.socket.UnixSocketFactory;
-import io.spg99.tests.process.PostgresProcesses;
+import io.spg99.tests.SystemConnection;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.List;
 
 /**
  * Makes the journal take its time over one kind of event of one database, so that the state which that event ends lasts long
@@ -43,24 +36,12 @@ final class SlowJournal implements AutoCloseable {
 
     /** The server is another one after the program was started again. */
     private void execute(String... statements) throws IOException, SQLException {
-        Path socket = socket();
-        try (Connection connection = DriverManager.getConnection(
-                        "jdbc:postgresql://localhost/spg99?sslmode=disable&gssEncMode=disable&socketFactory="
-                                + UnixSocketFactory.class.getName() + "&socketFactoryArg="
-                                + URLEncoder.encode(socket.toString(), StandardCharsets.UTF_8),
-                        "spg99",
-                        SocketSecret.of(socket));
+        try (Connection connection = SystemConnection.open(data);
                 Statement statement = connection.createStatement()) {
             for (String sql : statements) {
                 statement.execute(sql);
             }
         }
-    }
-
-    private Path socket() throws IOException {
-        Path pgdata = PostgresProcesses.workingDirectory(PostgresProcesses.postmaster(data, "system"));
-        List<String> lines = Files.readAllLines(pgdata.resolve("postmaster.pid"));
-        return Path.of(lines.get(4)).resolve(".s.PGSQL." + lines.get(3));
     }
 
     @Override

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.spg99.storage.postgres.Programs;
 import io.spg99.tests.Limits;
-import io.spg99.tests.process.DevProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileVisitResult;
@@ -22,7 +21,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Measures from outside what a running {@code dev} uses. */
+/** Measures from outside what a running node or {@code dev} uses. */
 final class Resources {
 
     private static final Pattern CLASS = Pattern.compile("(?m)^ *\\d+: +(\\d+) +(\\d+) +(\\S+)");
@@ -44,17 +43,19 @@ final class Resources {
      */
     record Disk(Map<String, Long> records, Map<String, Long> others) {}
 
-    private final DevProcess dev;
+    private final long pid;
+    private final Path data;
 
-    Resources(DevProcess dev) {
-        this.dev = dev;
+    Resources(long pid, Path data) {
+        this.pid = pid;
+        this.data = data;
     }
 
     private String jcmd(String... command) throws IOException {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
                 "-J-XX:TieredStopAtLevel=1",
-                Long.toString(dev.process().pid())));
+                Long.toString(pid)));
         line.addAll(List.of(command));
         return Programs.run(line, Map.of(), "", Limits.HANG);
     }
@@ -77,7 +78,7 @@ final class Resources {
 
     /** Returns those of {@code texts} that are live strings in the heap. */
     List<String> inHeap(List<String> texts) throws IOException {
-        Path file = dev.data().resolveSibling("heap.hprof");
+        Path file = data.resolveSibling("heap.hprof");
         jcmd("GC.heap_dump", "-overwrite", file.toString());
         ByteBuffer dump = ByteBuffer.wrap(Files.readAllBytes(file));
         Set<String> wanted = Set.copyOf(texts);
@@ -128,23 +129,25 @@ final class Resources {
     }
 
     private String systemTimeline() throws IOException {
-        try (Stream<Path> system = Files.list(dev.data().resolve("objects/system"))) {
+        try (Stream<Path> system = Files.list(data.resolve("objects/system"))) {
             return system.findFirst().orElseThrow().getFileName().toString();
         }
     }
 
     private List<Path> entries(String directory) throws IOException {
-        try (Stream<Path> entries =
-                Files.list(Path.of("/proc", Long.toString(dev.process().pid()), directory))) {
+        try (Stream<Path> entries = Files.list(Path.of("/proc", Long.toString(pid), directory))) {
             return entries.toList();
         }
     }
 
     Disk disk() throws IOException {
-        Pattern records =
-                Pattern.compile("^logs/|^objects/(deleted|parents|attempts)/|/system(/|$)|" + systemTimeline());
+        return disk(systemTimeline());
+    }
+
+    Disk disk(String systemTimeline) throws IOException {
+        Pattern records = Pattern.compile("^logs/|^objects/(deleted|parents|attempts)/|/system(/|$)|" + systemTimeline);
         Disk disk = new Disk(new HashMap<>(), new HashMap<>());
-        Files.walkFileTree(dev.data(), new SimpleFileVisitor<>() {
+        Files.walkFileTree(data, new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
                 return visitFile(directory, attributes);
@@ -152,7 +155,7 @@ final class Resources {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                String name = dev.data().relativize(file).toString();
+                String name = data.relativize(file).toString();
                 (records.matcher(name).find() ? disk.records() : disk.others()).put(name, attributes.size());
                 return FileVisitResult.CONTINUE;
             }

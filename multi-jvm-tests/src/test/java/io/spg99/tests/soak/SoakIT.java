@@ -77,7 +77,7 @@ class SoakIT {
     void start() throws IOException {
         directory = DevProcess.temporaryDirectory();
         dev = DevProcess.start(directory.resolve("data"), Rounds.all() ? new String[0] : FORGET_SOON);
-        resources = new Resources(dev);
+        resources = new Resources(dev.process().pid(), dev.data());
         turnover = new Turnover(dev, DATABASES);
     }
 

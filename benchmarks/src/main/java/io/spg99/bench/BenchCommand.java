@@ -14,6 +14,7 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true,
         synopsisSubcommandLabel = "BENCHMARK",
         subcommands = {
+            AgeBench.class,
             BackupBench.class,
             BigBench.class,
             BranchBench.class,

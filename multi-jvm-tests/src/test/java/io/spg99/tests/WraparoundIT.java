@@ -75,7 +75,9 @@ class WraparoundIT {
         sleep();
         assertEquals(OLD_SEGMENTS, oldSegmentsInSnapshot());
         run("SELECT 1");
-        assertFalse(Files.exists(writer().directory().resolve(OLD_SEGMENTS.getFirst())), "no query has needed it");
+        assertFalse(
+                Files.exists(WriterAgent.of(dev, NAME).directory().resolve(OLD_SEGMENTS.getFirst())),
+                "no query has needed it");
         assertEquals(List.of("0 t t"), counters(), "all three are just before the wraparound");
 
         write("before");
@@ -180,20 +182,12 @@ class WraparoundIT {
 
     /** Returns the epoch at the last checkpoint, and whether the next multixact and member were near 2^32. */
     private List<String> counters() throws IOException, SQLException {
-        try (Connection connection = writer().connect(NAME)) {
+        try (Connection connection = WriterAgent.of(dev, NAME).connect(NAME)) {
             return column(connection, """
                     SELECT concat_ws(' ', split_part(next_xid, ':', 1), next_multixact_id::text::bigint > 4e9,
                         next_multi_offset::text::bigint > 4e9)
                     FROM pg_control_checkpoint()""");
         }
-    }
-
-    private WriterAgent writer() throws IOException {
-        JsonNode database = api.database("demo", NAME);
-        return WriterAgent.of(
-                dev.data(),
-                database.path("id").asText(),
-                database.path("generation").asLong());
     }
 
     private List<String> oldSegmentsInSnapshot() throws IOException {

@@ -1,6 +1,5 @@
 package io.spg99.tests.process;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.lifecycle.catalog.Queries;
 import io.spg99.storage.agent.Statements;
@@ -41,11 +40,7 @@ public final class TransactionAge implements AutoCloseable {
     public TransactionAge(DevProcess dev, String database) throws IOException, SQLException {
         client = dev.connect(database);
         Statements.execute(client, "SELECT 1");
-        JsonNode described = dev.api().database(dev.get("tenant"), database);
-        writer = WriterAgent.of(
-                dev.data(),
-                described.path("id").asText(),
-                described.path("generation").asLong());
+        writer = WriterAgent.of(dev, database);
         superuser = writer.connect(BaseImages.AGENT_DATABASE);
         Path library = NativeLibrary.install(
                         "spg99_age", PgControl.read(writer.directory()).major(), libraries())

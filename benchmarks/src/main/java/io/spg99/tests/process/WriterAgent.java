@@ -46,8 +46,16 @@ public final class WriterAgent {
 
     /** Of the demo database, which is awake. */
     public static WriterAgent ofDemo(DevProcess dev) throws IOException {
-        var demo = dev.api().database(dev.get("tenant"), dev.get("database"));
-        return of(dev.data(), demo.path("id").asText(), demo.path("generation").asLong());
+        return of(dev, dev.get("database"));
+    }
+
+    /** Of an awake database of the demo tenant. */
+    public static WriterAgent of(DevProcess dev, String name) throws IOException {
+        var database = dev.api().database(dev.get("tenant"), name);
+        return of(
+                dev.data(),
+                database.path("id").asText(),
+                database.path("generation").asLong());
     }
 
     /** Of the system database, which has the catalog and the journal. */

@@ -22,6 +22,17 @@ enum SmallestForm {
             wake to a row, median, ms # # #
             live heap after a wake, MB # # #
             the large snapshot has # GB in # files and # layers"""),
+    AGE(
+            Subject.TRANSACTIONS,
+            "age --wakes 1000 --retained 100 --transactions 2000000 --multixacts 1000 --rounds 1 --copies 1"
+                    + " --warm-up 0 --pause 0",
+            """
+            old_35d: generation #, transaction #, # MB of pg_xact and pg_multixact in # segments, # objects
+            wake to a row, ms # # # # #
+            a wake uploads, kB # # # # #
+            a commit, ms # # # # #
+            branch to a row, ms # # # # #
+            restore to a row, ms # # # # #"""),
     STORM(Subject.WAKES, "storm --databases 2 --servers 1 --rounds 1", """
             round 1 # # # # 0 # # # # # #
             ratio of wakes to starts of stock servers #"""),

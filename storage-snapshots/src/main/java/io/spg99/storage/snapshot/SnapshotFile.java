@@ -3,7 +3,6 @@ package io.spg99.storage.snapshot;
 import io.spg99.storage.readthrough.RelationFile;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SnapshotFile(String path, long size, List<Run> runs, Optional<StoredTable> table) {
 
-    private static final Pattern PATH =
-            Pattern.compile("[A-Za-z0-9_][A-Za-z0-9._-]*(/[A-Za-z0-9_][A-Za-z0-9._-]*){0,7}");
+    private static final int MOST_SLASHES = 7;
     private static final int LONGEST_PATH = 255;
 
     /** Neither of them is a layer: the same block of the same file in the base image; nothing but zeros. */
@@ -100,9 +98,25 @@ public record SnapshotFile(String path, long size, List<Run> runs, Optional<Stor
     }
 
     static void requirePath(String path) {
-        if (path.length() > LONGEST_PATH || !PATH.matcher(path).matches()) {
+        if (path.length() > LONGEST_PATH || !hasPlainNames(path)) {
             throw new IllegalArgumentException("not a path in a data directory: path=" + path);
         }
+    }
+
+    /** Each start checks all paths of its manifest, and a regular expression takes several times as long. */
+    private static boolean hasPlainNames(String path) {
+        int slashes = 0;
+        char before = '/';
+        for (int i = 0; i < path.length(); i++) {
+            char next = path.charAt(i);
+            boolean mayBeginName = next == '_' || (next < 128 && Character.isLetterOrDigit(next));
+            if (!mayBeginName && (before == '/' || "./-".indexOf(next) < 0)) {
+                return false;
+            }
+            slashes += next == '/' ? 1 : 0;
+            before = next;
+        }
+        return before != '/' && slashes <= MOST_SLASHES;
     }
 
     /**

@@ -149,7 +149,9 @@ class ManifestCodecTest {
                             List.of(new SnapshotFile("f", wrong.count() * 8192L, List.of(wrong)))));
         }
         assertThrows(IllegalArgumentException.class, () -> new SnapshotFile("f", 8193, List.of(run(0, 1, 0, 0))));
-        assertThrows(IllegalArgumentException.class, () -> new SnapshotFile("../f", 0, List.of()));
+        for (String path : List.of("../f", "", "/f", "f/", "a//f", "a/-f", "a f", "é", "a/".repeat(8) + "f")) {
+            assertThrows(IllegalArgumentException.class, () -> new SnapshotFile(path, 0, List.of()), path);
+        }
         assertThrows(IllegalArgumentException.class, () -> new SnapshotFile("base/../../f", 0, List.of()));
     }
 

@@ -114,7 +114,8 @@ public final class PlatformPki implements Identities {
             KeyPair pair = EcKeys.pair();
             // A number of its own tells the authorities of different installations apart in a trust store.
             X500Name name = new X500Name(CA_NAME + "%08x".formatted(RANDOM.nextInt()));
-            X509v3CertificateBuilder builder = builder(name, name, pair.getPublic(), clock, LATEST_CA_START, CA_DAYS)
+            X509v3CertificateBuilder builder = builder(
+                            name, name, pair.getPublic(), clock, LATEST_CA_START, inDays(clock, CA_DAYS))
                     .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                     .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
             return new Authority(sign(builder, pair.getPrivate()), pair.getPrivate());
@@ -234,7 +235,11 @@ public final class PlatformPki implements Identities {
     public String renew(String name, List<String> hosts, PublicKey key, Instant validSince) throws IOException {
         Subject subject = name.equals(GATEWAY_SERVER) ? Subject.gatewayServer(hosts) : Subject.internal(name);
         try {
-            return Pem.text(certificate(subject, key, name.equals(GATEWAY_SERVER) ? Instant.MAX : validSince));
+            return Pem.text(certificate(
+                    subject,
+                    key,
+                    name.equals(GATEWAY_SERVER) ? Instant.MAX : validSince,
+                    inDays(clock, CERTIFICATE_DAYS)));
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("cannot issue a certificate: name=" + name, e);
         }
@@ -282,13 +287,31 @@ public final class PlatformPki implements Identities {
             return alone(directory, () -> {
                 if (!isCurrent(identity.certificate(), subject.names())) {
                     KeyPair pair = EcKeys.pair();
-                    write(identity, pair.getPrivate(), Pem.text(certificate(subject, pair.getPublic(), Instant.MAX)));
+                    X509Certificate next = certificate(subject, pair.getPublic(), Instant.MAX, nextEnd(file));
+                    write(identity, pair.getPrivate(), Pem.text(next));
                 }
                 return identity;
             });
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("cannot issue a certificate: name=" + subject.commonName(), e);
         }
+    }
+
+    /**
+     * An internal certificate ends no earlier than the one that it replaces. A clock that is behind could otherwise date
+     * it before an earlier removal of the node's name, which would revoke it.
+     */
+    private Instant nextEnd(String name) throws IOException, GeneralSecurityException {
+        Instant usual = inDays(clock, CERTIFICATE_DAYS);
+        Path replaced = files(directory, name).certificate();
+        return name.equals(GATEWAY_SERVER) || !Files.exists(replaced)
+                ? usual
+                : Collections.max(
+                        List.of(usual, readCertificate(replaced).getNotAfter().toInstant()));
+    }
+
+    private static Instant inDays(Clock clock, int days) {
+        return clock.instant().plus(Duration.ofDays(days));
     }
 
     private boolean isCurrent(Path certificate, List<String> names) throws IOException, GeneralSecurityException {
@@ -309,8 +332,9 @@ public final class PlatformPki implements Identities {
                 || !now.isBefore(issued.getNotAfter().toInstant().minus(Duration.ofDays(RENEW_DAYS)));
     }
 
+    /** It counts back from the end, because a renewed certificate can begin much earlier. */
     static Instant issuedAt(X509Certificate issued) {
-        return issued.getNotBefore().toInstant().plus(BACKDATING);
+        return issued.getNotAfter().toInstant().minus(Duration.ofDays(CERTIFICATE_DAYS));
     }
 
     private static List<String> issuedFor(X509Certificate issued) throws GeneralSecurityException {
@@ -347,7 +371,7 @@ public final class PlatformPki implements Identities {
         }
     }
 
-    private X509Certificate certificate(Subject subject, PublicKey key, Instant latestStart)
+    private X509Certificate certificate(Subject subject, PublicKey key, Instant latestStart, Instant end)
             throws IOException, GeneralSecurityException, OperatorCreationException {
         GeneralName[] alternatives = subject.names().stream()
                 .map(name -> new GeneralName(isAddress(name) ? GeneralName.iPAddress : GeneralName.dNSName, name))
@@ -356,7 +380,7 @@ public final class PlatformPki implements Identities {
         X500Name signer =
                 X500Name.getInstance(ca.certificate().getSubjectX500Principal().getEncoded());
         X509v3CertificateBuilder builder = builder(
-                        signer, new X500Name("CN=" + subject.commonName()), key, clock, latestStart, CERTIFICATE_DAYS)
+                        signer, new X500Name("CN=" + subject.commonName()), key, clock, latestStart, end)
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                 .addExtension(
@@ -410,14 +434,14 @@ public final class PlatformPki implements Identities {
     }
 
     private static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Clock clock, Instant latestStart, int days)
+            X500Name issuer, X500Name subject, PublicKey key, Clock clock, Instant latestStart, Instant end)
             throws CertIOException, GeneralSecurityException {
         Instant now = clock.instant();
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(127, RANDOM),
                         Date.from(Collections.min(List.of(now.minus(BACKDATING), latestStart))),
-                        Date.from(now.plus(Duration.ofDays(days))),
+                        Date.from(end),
                         subject,
                         key)
                 .addExtension(

@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -252,5 +253,22 @@ class CertificateRecordsTest {
         assertEquals(
                 CertificateRecords.EMPTY,
                 revoked.withoutExpired(Duration.ofDays(4000).toMillis()));
+    }
+
+    @Test
+    void aControlNodeThatRenewsByAClockFromBeforeARemovalOfItsNameStaysValid(@TempDir Path pki)
+            throws IOException, GeneralSecurityException {
+        Clock right = Clock.fixed(Instant.ofEpochMilli(T), ZoneOffset.UTC);
+        Path file = PlatformPki.open(pki, right).internal("member").certificate();
+        CertificateRecords joined = EMPTY.removed("db1", T - 60_000).joined("db1", IdentityKeys.certificates(file), T);
+        Clock behind = Clock.offset(right, Duration.ofDays(-1000));
+
+        PlatformPki.open(pki, behind).internal("member");
+
+        List<X509Certificate> renewed = IdentityKeys.certificates(file);
+        assertRevoked(of(), joined.reported("db1", renewed));
+        assertRevoked(renewed, EMPTY.removed("db1", T + 1).reported("db1", renewed));
+        renewed.getFirst().checkValidity(Date.from(behind.instant()));
+        renewed.getFirst().checkValidity(Date.from(right.instant()));
     }
 }

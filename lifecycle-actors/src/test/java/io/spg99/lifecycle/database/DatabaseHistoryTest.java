@@ -1075,5 +1075,13 @@ class DatabaseHistoryTest {
         assertEquals(
                 new HistoryReply.Conflict(AmbiguousTime.message(at.plusSeconds(300), List.of(END, commit))),
                 locate(world, time));
+
+        // A search that has only skipped damaged WAL has found no commit.
+        histories.firstReadable = histories.earliest;
+        assertEquals(
+                END,
+                assertInstanceOf(HistoryReply.Located.class, locate(world, time))
+                        .source()
+                        .limit());
     }
 }

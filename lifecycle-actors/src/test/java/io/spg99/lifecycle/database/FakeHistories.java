@@ -36,6 +36,9 @@ final class FakeHistories implements TimelineHistories {
     /** What a listing says about the lowest LSN in the window. */
     volatile Optional<Lsn> earliest = Optional.empty();
 
+    /** The answer for a time before all commits. */
+    volatile Optional<Lsn> firstReadable = Optional.empty();
+
     /** What a listing says about the Pageserver's builds. */
     volatile Optional<Map<String, Set<String>>> builds = Optional.empty();
 
@@ -89,6 +92,9 @@ final class FakeHistories implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("the bucket is away"));
         }
         return CompletableFuture.completedStage(new HistoryAnswer.Listed(
-                new Commits(base.end(), Optional.empty(), List.of()), false, earliest, builds));
+                new Commits(base.end(), Optional.empty(), List.of()),
+                false,
+                since.equals(Instant.EPOCH) ? firstReadable : earliest,
+                builds));
     }
 }

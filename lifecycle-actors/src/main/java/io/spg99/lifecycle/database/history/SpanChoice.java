@@ -34,29 +34,45 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
                 && isFuture(spans.get(next + 1).since())) {
             next++;
         }
-        return ask(next, (span, listed) -> ifBegunEarlier(dated, span, listed))
+        return ask(
+                        next,
+                        (span, listed) -> hasCommitsUpToTime(span, listed)
+                                .thenApply(had -> ifBegunEarlier(dated, span, listed, had)))
                 .thenCombine(
-                        ask(index - 1, (span, listed) -> ifEndedLater(dated, span, listed)),
+                        ask(
+                                index - 1,
+                                (span, listed) -> CompletableFuture.completedStage(ifEndedLater(dated, span, listed))),
                         (later, earlier) -> later.or(() -> earlier).orElse(usual));
     }
 
     private CompletionStage<Optional<Choice>> ask(
-            int index, BiFunction<Window.Span, HistoryAnswer.Listed, Optional<Choice>> judge) {
+            int index, BiFunction<Window.Span, HistoryAnswer.Listed, CompletionStage<Optional<Choice>>> judge) {
         if (index < 0 || index >= window.spans().size()) {
             return CompletableFuture.completedStage(Optional.empty());
         }
         Window.Span span = window.spans().get(index);
         return histories
                 .commits(span.base().timeline(), time, Optional.empty(), 0)
-                .thenApply(listed -> judge.apply(span, listed))
+                .thenCompose(listed -> judge.apply(span, listed))
                 .exceptionally(failure -> Optional.of(new Choice(span, List.of(span.first(), span.end())))
                         .filter(doubt -> isFuture(span.since())));
     }
 
-    private Optional<Choice> ifBegunEarlier(Window.Span dated, Window.Span later, HistoryAnswer.Listed listed) {
+    private CompletionStage<Boolean> hasCommitsUpToTime(Window.Span span, HistoryAnswer.Listed listed) {
+        Lsn cut = listed.earliest().orElse(span.first());
+        boolean wasSetBack = listed.commits().setBackTo().filter(time::isAfter).isPresent();
+        if (wasSetBack || !cut.isAfter(span.first())) {
+            return CompletableFuture.completedStage(wasSetBack);
+        }
+        // The search also skips damaged WAL, but then it does so for a time before all commits too.
+        return histories
+                .commits(span.base().timeline(), Instant.EPOCH, Optional.empty(), 0)
+                .thenApply(readable -> cut.isAfter(readable.earliest().orElse(span.first())));
+    }
+
+    private Optional<Choice> ifBegunEarlier(
+            Window.Span dated, Window.Span later, HistoryAnswer.Listed listed, boolean hadCommits) {
         Lsn cut = listed.earliest().orElse(later.first());
-        boolean hadCommits = cut.isAfter(later.first())
-                || listed.commits().setBackTo().filter(time::isAfter).isPresent();
         if (hadCommits && isFuture(later.since())) {
             return Optional.of(new Choice(later, List.of()));
         }

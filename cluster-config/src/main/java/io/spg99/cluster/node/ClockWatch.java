@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
@@ -38,6 +39,9 @@ final class ClockWatch {
 
     /** A later answer is dropped, because its delay would look like a difference of the clocks. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
+
+    /** A member that is reachable but never answers in time must not keep this node from starting. */
+    private static final Duration START_LIMIT = Duration.ofSeconds(30);
 
     /** With this node's own clock, these outvote two wrong ones. */
     private static final int MOST_PEERS = 4;
@@ -71,8 +75,15 @@ final class ClockWatch {
         this.compared = compared;
     }
 
-    /** The result completes when the node has joined, and has the time of two other members or of all that can answer. */
+    /**
+     * The result completes when the node has joined, and has the time of two other members or of all that can answer.
+     * It completes at the latest when the node has been up for {@link #START_LIMIT}.
+     */
     static CompletableFuture<Void> start(ActorSystem<?> system, ClusterClock clock) {
+        return start(system, clock, START_LIMIT);
+    }
+
+    static CompletableFuture<Void> start(ActorSystem<?> system, ClusterClock clock, Duration startLimit) {
         CompletableFuture<Void> compared = new CompletableFuture<>();
         Behavior<Message> watch = Behaviors.setup(context -> Behaviors.withTimers(timers -> {
             Cluster.get(system)
@@ -81,6 +92,10 @@ final class ClockWatch {
                             context.messageAdapter(MemberEvent.class, event -> Tick.INSTANCE), MemberEvent.class));
             return new ClockWatch(context, timers, clock, compared).in(Map.of());
         }));
+        org.apache.pekko.cluster.Cluster.get(system).registerOnMemberUp(() -> {
+            CompletableFuture<Void> unused =
+                    compared.completeOnTimeout(null, startLimit.toMillis(), TimeUnit.MILLISECONDS);
+        });
         system.systemActorOf(watch, NAME, Props.empty());
         return compared;
     }

@@ -238,10 +238,10 @@ public final class Node {
         if (journal.isInSystemDatabase()) {
             connectSystemDatabase(compute, wait);
         }
-        wait.until(clockCompared, "Waiting for the other nodes to tell their time.");
         if (settings.has(Role.COMPUTE)) {
             journal.prepare(earlier, binaries.join());
         }
+        wait.forCluster(clockCompared);
         serveDatabases(compute, region, gatewaySettings, formats, wait);
     }
 

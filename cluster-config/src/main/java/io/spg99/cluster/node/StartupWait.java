@@ -21,8 +21,13 @@ record StartupWait(NodeContext node, CompletableFuture<?> excluded, Consumer<Str
     void untilMemberIsUp() {
         CompletableFuture<Void> up = new CompletableFuture<>();
         org.apache.pekko.cluster.Cluster.get(node.system()).registerOnMemberUp(() -> up.complete(null));
+        forCluster(up);
+    }
+
+    /** Waits for a step that cannot end before this node has joined. */
+    void forCluster(CompletableFuture<?> step) {
         String seeds = String.join(", ", node.settings().member().seeds());
-        until(up, "Waiting for the cluster: " + seeds + ".");
+        until(step, "Waiting for the cluster: " + seeds + ".");
     }
 
     /**

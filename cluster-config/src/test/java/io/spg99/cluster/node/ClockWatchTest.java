@@ -45,4 +45,15 @@ class ClockWatchTest {
                 List.of(0L, 0L, 1L),
                 clocks.stream().map(clock -> clock.error().toHours()).toList());
     }
+
+    @Test
+    void givenAMemberThatNeverAnswers_whenANodeStarts_thenItsWaitEnds() {
+        members.join(Role.CONTROL, Behaviors.empty());
+        ActorSystem<Void> starting = members.join(Role.GATEWAY, Behaviors.empty());
+
+        CompletableFuture<Void> compared =
+                ClockWatch.start(starting, new ClusterClock(Clock.systemUTC(), SteadyClock.CLOCK), Duration.ZERO);
+
+        Awaitility.await("the wait ends").until(compared::isDone);
+    }
 }

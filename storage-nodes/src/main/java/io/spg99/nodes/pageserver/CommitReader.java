@@ -8,6 +8,7 @@ import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.ArchiveEnd;
+import io.spg99.storage.retention.SealProtocol;
 import io.spg99.storage.safekeeper.DamagedWalException;
 import io.spg99.storage.safekeeper.MissingWalException;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -87,9 +88,13 @@ public final class CommitReader {
             // Damage in the newest WAL must not prevent a restore to a time before it.
             summary = summaryOf(base, newest);
         }
-        return SetbackSearch.isNeeded(summary, now)
-                ? new SetbackSearch(objects, base, manifests, time).find(summary, now)
-                : Optional.empty();
+        try {
+            return SetbackSearch.isNeeded(summary, now)
+                    ? new SetbackSearch(objects, base, manifests, time).find(summary, now)
+                    : Optional.empty();
+        } catch (MissingWalException | DamagedWalException e) {
+            throw SealProtocol.damaged(String.valueOf(e.getMessage()));
+        }
     }
 
     private CommitSummary summaryOf(TimelineBase base, Optional<String> manifest) throws IOException {

@@ -392,7 +392,8 @@ public final class SealProtocol {
         return lost ? sourceDeleted() : failure;
     }
 
-    private static SealRefusedException damaged(String what) {
+    /** Returns the refusal of a seal whose WAL cannot be read. */
+    public static SealRefusedException damaged(String what) {
         return new SealRefusedException(
                 "the database's history is damaged (%s); 'spg99 db verify' shows which moments are affected"
                         .formatted(what),

@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver.commit;
 import static io.spg99.nodes.pageserver.commit.FakeCommits.time;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.nodes.pageserver.CommitReader;
 import io.spg99.nodes.safekeeper.log.FakeWal;
@@ -258,5 +259,28 @@ class CommitReaderTest {
         archive.deleteBefore(manifest);
 
         assertEquals(Optional.of(wanted), reader.cutAt(base, time(250), time(9300)));
+    }
+
+    @Test
+    void givenASetbackAndDamagedWal_whenATimeInTheDamageIsCut_thenItIsRefusedForGood() throws Exception {
+        commitAt(9000);
+        commitAt(100);
+        commitAt(200);
+        commits.wal.switchSegment();
+        archiveAndRead();
+        List<String> first = objects.list("timelines/" + base.timeline() + "/wal/");
+        commitAt(250);
+        archiveAndRead();
+        for (String key : first) {
+            if (!key.endsWith(".history")) {
+                objects.delete(key);
+                objects.putIfAbsent(key, new byte[100]);
+            }
+        }
+
+        String reason = assertThrows(SealRefusedException.class, () -> reader.cutAt(base, time(150), time(300)))
+                .toString();
+
+        assertTrue(reason.contains("history is damaged"), reason);
     }
 }

@@ -1,6 +1,7 @@
 package io.spg99.cluster.node;
 
 import io.spg99.lifecycle.catalog.Format;
+import io.spg99.storage.time.ClockJumps;
 import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +37,7 @@ final class ClockWatch {
     private static final String NAME = "clock-watch";
     private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final Duration FIRST_INTERVAL = Duration.ofMillis(500);
+    private static final Duration JUMP_INTERVAL = Duration.ofSeconds(1);
 
     /** A later answer is dropped, because its delay would look like a difference of the clocks. */
     private static final Duration ANSWER_LIMIT = Duration.ofSeconds(3);
@@ -57,11 +59,19 @@ final class ClockWatch {
         INSTANCE
     }
 
+    private enum CheckJump implements Message {
+        INSTANCE
+    }
+
     private final ActorContext<Message> context;
     private final TimerScheduler<Message> timers;
     private final Cluster cluster;
     private final ClusterClock clock;
     private final CompletableFuture<Void> compared;
+    private final ClockJumps jumps;
+
+    /** The answer to an earlier question may have waited while the machine was suspended. */
+    private long jumpedNanos = System.nanoTime();
 
     private ClockWatch(
             ActorContext<Message> context,
@@ -73,6 +83,7 @@ final class ClockWatch {
         this.cluster = Cluster.get(context.getSystem());
         this.clock = clock;
         this.compared = compared;
+        this.jumps = new ClockJumps(clock::machineTime);
     }
 
     /**
@@ -90,6 +101,7 @@ final class ClockWatch {
                     .subscriptions()
                     .tell(Subscribe.create(
                             context.messageAdapter(MemberEvent.class, event -> Tick.INSTANCE), MemberEvent.class));
+            timers.startTimerWithFixedDelay(CheckJump.INSTANCE, JUMP_INTERVAL);
             return new ClockWatch(context, timers, clock, compared).in(Map.of());
         }));
         org.apache.pekko.cluster.Cluster.get(system).registerOnMemberUp(() -> {
@@ -104,8 +116,9 @@ final class ClockWatch {
     private Behavior<Message> in(Map<Long, Duration> leads) {
         return Behaviors.receiveMessage(message -> switch (message) {
             case AskTime ask -> onAsk(ask);
-            case Time time -> onTime(leads, time);
-            case Tick tick -> onTick(leads);
+            case Time time -> jumps.hasJumped() ? onJump() : onTime(leads, time);
+            case Tick tick -> jumps.hasJumped() ? onJump() : onTick(leads);
+            case CheckJump check -> jumps.hasJumped() ? onJump() : Behaviors.same();
         });
     }
 
@@ -116,6 +129,12 @@ final class ClockWatch {
                         ask.askedNanos(),
                         clock.machineTime().toEpochMilli()));
         return Behaviors.same();
+    }
+
+    /** Only new answers can tell whether the clock was set or the machine was suspended. */
+    private Behavior<Message> onJump() {
+        jumpedNanos = System.nanoTime();
+        return onTick(Map.of());
     }
 
     private Behavior<Message> onTick(Map<Long, Duration> leads) {
@@ -131,7 +150,7 @@ final class ClockWatch {
 
     private Behavior<Message> onTime(Map<Long, Duration> leads, Time time) {
         Duration lead = clock.leadOf(Instant.ofEpochMilli(time.epochMillis()));
-        if (System.nanoTime() - time.askedNanos() > ANSWER_LIMIT.toNanos()) {
+        if (time.askedNanos() - jumpedNanos < 0 || System.nanoTime() - time.askedNanos() > ANSWER_LIMIT.toNanos()) {
             return Behaviors.same();
         }
         Map<Long, Duration> next = new HashMap<>(leads);

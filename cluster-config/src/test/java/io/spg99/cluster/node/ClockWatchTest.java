@@ -7,9 +7,11 @@ import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -30,9 +32,10 @@ class ClockWatchTest {
         systems.forEach(TestMembers::awaitUp);
         systems.forEach(system -> Awaitility.await("it knows all members")
                 .until(() -> Cluster.get(system).state().members().size() == 3));
+        AtomicReference<Duration> suspended = new AtomicReference<>(Duration.ZERO);
         List<ClusterClock> clocks = Stream.of(0, 0, 90)
                 .map(minutes -> new ClusterClock(
-                        Clock.offset(Clock.systemUTC(), Duration.ofMinutes(minutes)), SteadyClock.CLOCK))
+                        () -> Instant.now().plus(suspended.get().plusMinutes(minutes)), SteadyClock.CLOCK))
                 .toList();
 
         List<CompletableFuture<Void>> compared = Stream.of(0, 1, 2)
@@ -44,6 +47,14 @@ class ClockWatchTest {
         assertEquals(
                 List.of(0L, 0L, 1L),
                 clocks.stream().map(clock -> clock.error().toHours()).toList());
+
+        // The machine of all three resumes. Their steady clock has stood still.
+        suspended.set(Duration.ofHours(8));
+        Awaitility.await("the clocks are compared again").until(() -> {
+            assertEquals(Duration.ZERO, clocks.getFirst().confirmedError());
+            return clocks.getFirst().error().isZero()
+                    && clocks.getLast().confirmedError().toHours() == 1;
+        });
     }
 
     @Test

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param builds      the names of its PostgreSQL builds; empty if it runs no PostgreSQL, or has an earlier release
  * @param landlockAbi 0 if its servers are not confined; null where {@code builds} is empty
  * @param backupCopyAt when the last good copy of the bucket began that was made on this node; null if there is none
- * @param clockAheadSeconds see {@link ClusterClock#error}
+ * @param clockAheadSeconds see {@link ClusterClock#confirmedError}
  */
 public record NodeReport(
         String name,

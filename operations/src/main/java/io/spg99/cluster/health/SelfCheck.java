@@ -171,7 +171,7 @@ public final class SelfCheck implements AutoCloseable {
                 node.builds().get().map(PostgresBuilds::names).orElse(Set.of()),
                 gauges.landlockAbi(),
                 LastCopyFile.read(node.disks().data()).orElse(null),
-                ClusterClock.OF_PROCESS.error().plusMillis(500).toSeconds());
+                ClusterClock.OF_PROCESS.confirmedError().plusMillis(500).toSeconds());
         gauges.show(report);
         return new Result(report, fitness.judge(disks, storage, SteadyClock.CLOCK.instant()));
     }

@@ -51,6 +51,9 @@ public final class ClusterClock implements InstantSource {
     private final InstantSource steady;
     private volatile Votes votes = new Votes(List.of(), Optional.empty());
 
+    /** The lead of the machine's clock at the last comparison. */
+    private Duration comparedLead = Duration.ZERO;
+
     public ClusterClock(InstantSource machine, InstantSource steady) {
         this.machine = machine;
         this.steady = steady;
@@ -74,6 +77,16 @@ public final class ClusterClock implements InstantSource {
     /** Returns by how much the machine's clock is ahead. It is negative if that is behind, and zero if it agrees. */
     public Duration error() {
         return error(machine.instant());
+    }
+
+    /**
+     * Like {@link #error()}, but zero from a jump until the next comparison. The steady clock stands still while the
+     * machine is suspended, so a right clock seems to jump when it resumes.
+     */
+    public synchronized Duration confirmedError() {
+        Instant time = machine.instant();
+        Duration error = error(time);
+        return agree(comparedLead, leadOf(time)) ? error : Duration.ZERO;
     }
 
     private Duration error(Instant time) {
@@ -100,6 +113,7 @@ public final class ClusterClock implements InstantSource {
     public synchronized void compareWith(Collection<Duration> leads) {
         Votes next = new Votes(List.copyOf(leads), votes.agreed());
         Duration own = leadOf(machine.instant());
+        comparedLead = own;
         Duration median = next.median(own);
         long agreeing = Stream.concat(leads.stream(), Stream.of(own))
                 .filter(lead -> agree(lead, median))

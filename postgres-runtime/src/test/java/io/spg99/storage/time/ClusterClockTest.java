@@ -59,4 +59,18 @@ class ClusterClockTest {
 
         assertEquals(truth.plus(error), clock.instant());
     }
+
+    @Test
+    void givenAMachineThatWasSuspended_whenItResumes_thenOnlyANewComparisonCanConfirmAnError() {
+        othersAreWrongByDays(0, 0);
+        // The steady clock stands still during a suspension.
+        error = Duration.ofDays(1);
+        assertEquals(Duration.ZERO, clock.confirmedError());
+
+        othersAreWrongByDays(1, 1);
+        assertEquals(Duration.ZERO, clock.confirmedError());
+
+        othersAreWrongByDays(0, 0);
+        assertEquals(error, clock.confirmedError());
+    }
 }

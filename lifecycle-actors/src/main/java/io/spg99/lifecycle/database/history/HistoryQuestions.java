@@ -101,7 +101,7 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
 
     private CompletionStage<HistoryReply> locateTime(Existing database, Window window, Moment moment) {
         Instant time = moment.time().orElseThrow();
-        if (!ClusterClock.OF_PROCESS.error().isZero()) {
+        if (!ClusterClock.OF_PROCESS.confirmedError().isZero()) {
             // The writer dates its commits by this machine's clock, and the WAL shows that only after the correction.
             return CompletableFuture.completedStage(new HistoryReply.Conflict(
                     "the clock of the database's node is wrong; use an LSN from %s to %s, such as one that 'spg99 db history' lists"

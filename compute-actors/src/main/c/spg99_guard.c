@@ -35,6 +35,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -79,6 +80,7 @@ static bool hold_startup = false;
 static bool promote_when_replayed = false;
 static bool was_held = false;
 static bool autovacuum_put_off = false;
+static uint32_t last_used_timeline; /* the promotion takes the next number; 0 if the agent has not named one */
 
 static void
 refuse(const char *reason)
@@ -184,6 +186,12 @@ guard_emit_log(ErrorData *edata)
         hold_startup_process();
     if (promote_when_replayed && edata->funcname != NULL && strcmp(edata->funcname, "InitWalRecovery") == 0)
         request_promotion();
+    /*
+     * "redo starts at", or "redo is not required": from here on, the target only decides the new TLI and its history.
+     * Before, PostgreSQL visits each number from the checkpoint's TLI to the target, and after a restore those are all.
+     */
+    if (last_used_timeline != 0 && edata->funcname != NULL && strcmp(edata->funcname, "PerformWalRecovery") == 0)
+        recoveryTargetTLI = last_used_timeline;
     if (was_held && edata->funcname != NULL && strcmp(edata->funcname, "StartupXLOG") == 0 &&
         edata->message != NULL && strncmp(edata->message, REPLAYED, strlen(REPLAYED)) == 0)
         give_back_relation_cache();
@@ -349,6 +357,11 @@ read_settings(void)
         if (value == NULL)
             refuse("not a setting");
         *value++ = '\0';
+        if (strcmp(line, "last_used_timeline") == 0)
+        {
+            last_used_timeline = (uint32_t) strtoul(value, NULL, 10);
+            continue;
+        }
         if (strcmp(line, "data_directory") == 0)
         {
             SetDataDir(value);

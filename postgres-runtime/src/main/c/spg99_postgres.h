@@ -1391,6 +1391,7 @@ extern bool RecoveryInProgress(void);
 
 /*** access/xlogrecovery.h, utils/pg_lsn.h, utils/timestamp.h ***/
 
+extern uint32_t recoveryTargetTLI;
 extern XLogRecPtr GetXLogReplayRecPtr(uint32_t *timeline);
 extern XLogRecPtr pg_lsn_in_internal(const char *text, bool *invalid);
 extern TimestampTz GetCurrentTimestamp(void);

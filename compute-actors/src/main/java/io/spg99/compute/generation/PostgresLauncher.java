@@ -48,6 +48,8 @@ record PostgresLauncher(
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
+    private static final String TARGET = "recovery_target_timeline";
+
     /** PostgreSQL's startup process logs this as soon as it runs. */
     private static final String RECOVERING = "entering standby mode";
 
@@ -140,7 +142,12 @@ record PostgresLauncher(
     /** Lets a held server whose files are complete recover; the guard then promotes it. Does not block. */
     void recover(PostgresProcess server, GenerationSpec spec, Recovery recovery) {
         try {
-            server.recover(recoveryParameters(spec, recovery));
+            // The guard changes the target when redo begins.
+            server.recover(Map.of(
+                    TARGET,
+                    Integer.toString(recovery.parent()),
+                    "last_used_timeline",
+                    Integer.toString(recovery.targetOf(spec))));
         } catch (IOException e) {
             ignoreEnded(server, e);
         }
@@ -154,7 +161,7 @@ record PostgresLauncher(
     /** The configuration parameters for {@link #launchUnheld}, in a new map to which the caller may add. */
     Map<String, String> parameters(GenerationSpec spec, Recovery recovery, int port) throws IOException {
         Map<String, String> parameters = generationParameters(spec, port);
-        parameters.putAll(recoveryParameters(spec, recovery));
+        parameters.put(TARGET, Integer.toString(recovery.targetOf(spec)));
         parameters.putAll(defaults(spec));
         return parameters;
     }
@@ -185,10 +192,6 @@ record PostgresLauncher(
             parameters.put("wal_keep_size", "16MB");
         }
         return parameters;
-    }
-
-    private static Map<String, String> recoveryParameters(GenerationSpec spec, Recovery recovery) {
-        return Map.of("recovery_target_timeline", Integer.toString(recovery.targetOf(spec)));
     }
 
     private static String groupName(GenerationSpec spec) {

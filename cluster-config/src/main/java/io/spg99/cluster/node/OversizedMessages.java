@@ -9,6 +9,8 @@ import io.spg99.compute.replica.ReplicaHost;
 import io.spg99.lifecycle.catalog.Format;
 import io.spg99.lifecycle.http.Health.Kind;
 import io.spg99.storage.MessageTooLargeException;
+import io.spg99.storage.safekeeper.SafekeeperCommand;
+import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -100,7 +102,8 @@ final class OversizedMessages implements Extension {
         // An actor understands only the failures of its own protocol, whereas any ask accepts Status.Failure.
         switch (message) {
             case SafekeeperReply reply ->
-                recipient.tell(new SafekeeperReply.Failed(reply.safekeeper(), reply.timeline(), reason));
+                recipient.tell(new SafekeeperReply.Failed(reply.safekeeper(), reply.timeline(), reason, true));
+            case SafekeeperCommand command -> failAll(command, reason);
             case GenerationHost.Begin begin ->
                 begin.owner().tell(new GenerationEvent.Ended(begin.spec().generation(), false, reason));
             case GenerationCommand.Recover recover -> recipient.tell(GenerationCommand.Kill.INSTANCE);
@@ -110,6 +113,15 @@ final class OversizedMessages implements Extension {
                 Stream.concat(Stream.of(recipient), actorsIn(message))
                         .filter(OversizedMessages::isAsk)
                         .forEach(ask -> ask.unsafeUpcast().tell(new Status.Failure(failure)));
+        }
+    }
+
+    /** A command does not name its Safekeeper, and has about the same size for all three. */
+    private static void failAll(SafekeeperCommand command, String reason) {
+        for (SafekeeperId id : SafekeeperId.ALL) {
+            actorsIn(command)
+                    .forEach(asker -> asker.unsafeUpcast()
+                            .tell(new SafekeeperReply.Failed(id, command.timeline(), reason, true)));
         }
     }
 

@@ -4,14 +4,19 @@ import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.MessageTooLargeException;
+import io.spg99.storage.safekeeper.SafekeeperCommand;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.SafekeeperReply;
+import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Seed;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
@@ -99,12 +104,17 @@ class OversizedMessagesTest {
                 new SafekeeperReply.Failed(
                         SAFEKEEPER,
                         TIMELINE,
-                        "the message SafekeeperReply.Restored is too large to be sent to another node"),
+                        "the message SafekeeperReply.Restored is too large to be sent to another node",
+                        true),
                 caller.ask(replyTo -> new Question("safekeeper", replyTo)));
 
         assertEquals(new Answer("small"), caller.ask(replyTo -> new Question("small", replyTo)));
         assertEquals(List.of("message OversizedMessagesTest.Question"), faults(client));
         assertEquals(
                 List.of("message OversizedMessagesTest.Answer", "message SafekeeperReply.Restored"), faults(server));
+
+        TimelineBase base = new TimelineBase(TIMELINE, 1, 1, Lsn.ZERO, LARGE.getBytes(StandardCharsets.US_ASCII));
+        Object refusal = caller.ask(replyTo -> new SafekeeperCommand.Create(base, replyTo.narrow()));
+        assertTrue(assertInstanceOf(SafekeeperReply.Failed.class, refusal).tooLarge());
     }
 }

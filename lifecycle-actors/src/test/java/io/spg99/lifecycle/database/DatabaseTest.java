@@ -452,6 +452,20 @@ class DatabaseTest {
     }
 
     @Test
+    void givenPromisesThatExceedAMessage_thenTheStartFailsWithThatReason() {
+        world.create();
+        world.demand();
+
+        world.expectPrepare(2).replyTo().tell(new QuorumReply.Unavailable("too large", true));
+
+        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
+        world.ended(2, "killed");
+        assertEquals(
+                "too large",
+                world.expectWritten(DatabaseEvent.GenerationFailed.class).reason());
+    }
+
+    @Test
     void givenTooManyStartsWithoutASnapshot_thenNoWriterStartsUntilThePageserverHasMadeOne() {
         world.create();
         world.demand();

@@ -65,6 +65,9 @@ final class Acceptor {
     /** Its last error, which becomes part of the reason if the request fails. */
     private @Nullable String trouble;
 
+    /** A message to it or from it was too large during this request. */
+    private boolean tooLarge;
+
     Acceptor(SafekeeperId seat) {
         this.seat = seat;
     }
@@ -74,6 +77,7 @@ final class Acceptor {
     void beginRequest() {
         answered = false;
         trouble = null;
+        tooLarge = false;
     }
 
     void beginBallot() {
@@ -169,6 +173,10 @@ final class Acceptor {
         strandedAt = end;
     }
 
+    void onTooLarge() {
+        tooLarge = true;
+    }
+
     void setTrouble(String error) {
         trouble = error;
     }
@@ -248,5 +256,9 @@ final class Acceptor {
     @Nullable
     String trouble() {
         return trouble;
+    }
+
+    boolean wasTooLarge() {
+        return tooLarge;
     }
 }

@@ -204,7 +204,9 @@ public final class QuorumProtocol {
                 && reply.timeline().equals(proposer.timeline)) {
             highestReportedPromise = Math.max(highestReportedPromise, position.promised());
         }
-        if (reply.timeline().equals(proposer.timeline) && proposer.learnStore(reply.safekeeper())) {
+        if (reply instanceof SafekeeperReply.Failed failed && failed.tooLarge()) {
+            onTooLarge(failed);
+        } else if (reply.timeline().equals(proposer.timeline) && proposer.learnStore(reply.safekeeper())) {
             onReplyOfSeat(reply.ofSeat());
             if (proposer.polls.isIdle() && !isQuiet(safekeepers.reachable())) {
                 poll();
@@ -234,6 +236,17 @@ public final class QuorumProtocol {
         if (acceptor.isLost()) {
             acceptor.onHoldsPromise();
             requests.ifReachable(acceptor.seat(), this::ask);
+        }
+    }
+
+    /** The other two Safekeepers may have shorter answers, so one failure does not end the request. */
+    private void onTooLarge(SafekeeperReply.Failed failed) {
+        Acceptor acceptor = acceptors.get(failed.safekeeper().seat());
+        acceptor.setTrouble(failed.reason());
+        acceptor.onTooLarge();
+        if (proposer.owesAnswer() && acceptors.quorum(Acceptor::wasTooLarge)) {
+            proposer.answer(new QuorumReply.Unavailable(failed.reason(), true));
+            onDeadline();
         }
     }
 

@@ -35,6 +35,14 @@ public sealed interface QuorumReply {
     /** All three Safekeepers have the timeline, and a vote. */
     record Whole(int generation) implements QuorumReply {}
 
-    /** No two Safekeepers answered in time; try again later. */
-    record Unavailable(String reason) implements QuorumReply {}
+    /**
+     * No two Safekeepers have answered in time.
+     *
+     * @param permanent a repetition would fail in the same way
+     */
+    record Unavailable(String reason, boolean permanent) implements QuorumReply {
+        public Unavailable(String reason) {
+            this(reason, false);
+        }
+    }
 }

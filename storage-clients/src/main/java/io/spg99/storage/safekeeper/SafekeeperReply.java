@@ -52,7 +52,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
             case Deleted deleted -> new Deleted(seat, deleted.timeline());
-            case Failed failed -> new Failed(seat, failed.timeline(), failed.reason());
+            case Failed failed -> new Failed(seat, failed.timeline(), failed.reason(), failed.tooLarge());
         };
     }
 
@@ -144,8 +144,17 @@ public sealed interface SafekeeperReply extends StorageMessage {
 
     record Deleted(SafekeeperId safekeeper, TimelineId timeline) implements SafekeeperReply {}
 
-    /** The disk failed or its content is damaged (W7): nothing was done, nothing is acknowledged. */
-    record Failed(SafekeeperId safekeeper, TimelineId timeline, String reason) implements SafekeeperReply {
+    /**
+     * Nothing is acknowledged. Usually the disk has failed, or its content is damaged (W7).
+     *
+     * @param tooLarge the request or its answer exceeds a message, so a repetition would fail too
+     */
+    record Failed(SafekeeperId safekeeper, TimelineId timeline, String reason, boolean tooLarge)
+            implements SafekeeperReply {
+        public Failed(SafekeeperId safekeeper, TimelineId timeline, String reason) {
+            this(safekeeper, timeline, reason, false);
+        }
+
         public Failed {
             reason = MessageBounds.text(reason);
         }

@@ -825,4 +825,23 @@ class WalQuorumTest {
         }
         asker.expectMessageClass(QuorumReply.Unavailable.class);
     }
+
+    @Test
+    void givenPromisesThatExceedAMessage_thenOneIsOutvoted_andTwoFailTheRequestAtOnce() {
+        quorum.tell(new QuorumCommand.Prepare(2, asker.getRef(), listener));
+        ActorRef<SafekeeperReply> replies =
+                expect(SK3, SafekeeperCommand.Promise.class).replyTo();
+        replies.tell(new SafekeeperReply.Failed(SK3, TIMELINE, "too large", true));
+        promise(SK1, 2, history(), 100);
+        promise(SK2, 2, history(), 100);
+        establish(SK1);
+        establish(SK2);
+        asker.expectMessageClass(QuorumReply.Prepared.class);
+
+        quorum.tell(new QuorumCommand.Prepare(3, asker.getRef(), listener));
+        replies.tell(new SafekeeperReply.Failed(SK1, TIMELINE, "too large", true));
+        replies.tell(new SafekeeperReply.Failed(SK2, TIMELINE, "too large", true));
+
+        asker.expectMessage(new QuorumReply.Unavailable("too large", true));
+    }
 }

@@ -350,7 +350,10 @@ public final class Boot {
                         database,
                         Math.max(superseded.promised() + 1, database.nextGeneration()),
                         "superseded: promised=" + superseded.promised());
-            case QuorumReply.Unavailable unavailable -> onNotPrepared(database, preparing, unavailable.reason());
+            case QuorumReply.Unavailable unavailable ->
+                unavailable.permanent()
+                        ? Step.act(() -> kill(unavailable.reason()))
+                        : onNotPrepared(database, preparing, unavailable.reason());
             case QuorumReply.Created other -> Step.NOTHING;
             case QuorumReply.Following other -> Step.NOTHING;
             case QuorumReply.Positions other -> Step.NOTHING;

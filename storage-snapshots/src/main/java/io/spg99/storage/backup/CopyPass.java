@@ -107,6 +107,7 @@ public final class CopyPass {
     private final Settings settings;
     private final Progress progress;
     private final Instant beganAt;
+    private final PassTime time;
     private final CopyRecords records;
     private final Transfers transfers;
     private final SystemRecordsCopy system;
@@ -126,7 +127,8 @@ public final class CopyPass {
         this.records = new CopyRecords(target);
         this.transfers = Transfers.of(source.objects(), target, settings, this::guard, progress);
         this.system = new SystemRecordsCopy(transfers, source.platform());
-        this.deletion = new DelayedDeletion(transfers, settings.delay(), settings.clock());
+        this.time = PassTime.read(source, beganAt);
+        this.deletion = new DelayedDeletion(transfers, settings.delay(), time.forDeletions(settings));
         if (new CopyRecords(source.objects()).lastPass(catalog()).isPresent()) {
             throw new CopyRefusedException("the source is a copy itself: copy the bucket that the platform uses");
         }
@@ -138,7 +140,8 @@ public final class CopyPass {
     }
 
     private Updates updates(Duration verifyWithin) {
-        return new Updates(transfers, index, new ReadingShare(verifyWithin, beganAt), settings.parallel());
+        return new Updates(
+                transfers, index, new ReadingShare(verifyWithin, beganAt), time.forNotes(), settings.parallel());
     }
 
     /** Sets the time within which the passes read every object again, before {@link #run}. Zero reads all now. */

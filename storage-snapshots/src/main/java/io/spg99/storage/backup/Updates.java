@@ -42,6 +42,7 @@ final class Updates {
     private final Transfers transfers;
     private final CopyIndex index;
     private final ReadingShare share;
+    private final Instant goneAt;
     private final int parallel;
 
     /** By the name of the prefix. Each line begins with the key of an object, or with the prefix. */
@@ -61,11 +62,15 @@ final class Updates {
         TimelineCopy.Result copy(Transfers transfers, CopyNotes before) throws IOException;
     }
 
-    /** @param parallel the most timelines at once */
-    Updates(Transfers transfers, CopyIndex index, ReadingShare share, int parallel) {
+    /**
+     * @param goneAt the time to note for what the source has newly given up
+     * @param parallel the most timelines at once
+     */
+    Updates(Transfers transfers, CopyIndex index, ReadingShare share, Instant goneAt, int parallel) {
         this.transfers = transfers;
         this.index = index;
         this.share = share;
+        this.goneAt = goneAt;
         this.parallel = parallel;
     }
 
@@ -173,7 +178,7 @@ final class Updates {
                 listed,
                 source,
                 due,
-                (own, before) -> new TimelineCopy(own, timeline).run(deleted, before, share.now())));
+                (own, before) -> new TimelineCopy(own, timeline).run(deleted, before, goneAt)));
         layers.removeIf(key -> !key.contains("/layers/"));
         if (layers.isEmpty()) {
             damagedLayers.remove(timeline);

@@ -25,6 +25,7 @@ import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -57,6 +58,7 @@ class CopyPassTest {
     private FakePlatform platform;
     private WatchedStore copy;
     private boolean superseded;
+    private Duration clockError = Duration.ZERO;
 
     /** Stands for the end of the process: unlike an IOException, it lets the pass make no further request. */
     private static final class Killed extends RuntimeException {
@@ -78,7 +80,7 @@ class CopyPassTest {
         return new CopyPass(
                 new CopyPass.Source(source, id, FakePlatform.CATALOG, () -> superseded),
                 target,
-                new CopyPass.Settings(scratch, DELAY, 1, platform.clock),
+                new CopyPass.Settings(scratch, DELAY, 1, Clock.offset(platform.clock, clockError)),
                 new CopyPass.Progress() {});
     }
 
@@ -253,6 +255,34 @@ class CopyPassTest {
                 copy.list("").stream()
                         .filter(key -> !key.contains(PLATFORM.value()) && !key.matches(".*(images|passes|index).*"))
                         .toList());
+    }
+
+    private void assertKeptForTheDelay(Duration errorWhenNoted, Duration errorLater) throws IOException {
+        passAndCheck(copy);
+        List<String> first = data(copy);
+        changeEverything();
+        platform.delete("shop");
+        clockError = errorWhenNoted;
+        passAndCheck(copy);
+
+        clockError = errorLater;
+        platform.pass(DELAY.minusSeconds(1));
+        passAndCheck(copy);
+        assertTrue(data(copy).containsAll(first));
+
+        platform.pass(Duration.ofSeconds(2));
+        passAndCheck(copy);
+        assertEquals(snapshotsAndWal(platform.bucket), snapshotsAndWal(copy));
+    }
+
+    @Test
+    void givenAClockThatIsAhead_thenDeletionsStillWaitForTheDelay() throws IOException {
+        assertKeptForTheDelay(Duration.ZERO, Duration.ofDays(30));
+    }
+
+    @Test
+    void givenAClockThatWasBehindWhenDeletionsWereNoted_thenTheyStillWaitForTheDelay() throws IOException {
+        assertKeptForTheDelay(Duration.ofDays(-30), Duration.ZERO);
     }
 
     @Test

@@ -63,6 +63,7 @@ final class FakePlatform {
     final Clock clock = time.withZone(ZoneOffset.UTC);
 
     FakePlatform() throws IOException {
+        bucket.clock = time;
         for (String key : List.of(SYSTEM + "begin", SYSTEM + "begin.copy", "images/image.json")) {
             bucket.putIfAbsent(key, "first".getBytes(US_ASCII));
         }
@@ -74,8 +75,12 @@ final class FakePlatform {
         return new TimelineBase(new TimelineId("%032x".formatted(number)), 1, SEGMENT, new Lsn(SEGMENT), new byte[8]);
     }
 
-    void pass(Duration duration) {
+    /** The platform runs meanwhile, so the end of its catalog's WAL stays new. */
+    void pass(Duration duration) throws IOException {
         now = now.plus(duration);
+        for (String key : bucket.list(TimelineCopy.prefix(CATALOG.timeline()) + "tail/")) {
+            bucket.overwrite(key, bucket.content(key));
+        }
     }
 
     Database database(String name) {

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ final class WatchedStore extends ForwardingObjectStore {
 
     volatile Watcher writes = Watcher.NONE;
     volatile Watcher reads = Watcher.NONE;
+    volatile InstantSource clock = InstantSource.fixed(Instant.EPOCH);
 
     WatchedStore() {
         this(new MemoryStore());
@@ -57,7 +59,7 @@ final class WatchedStore extends ForwardingObjectStore {
         writes.before(key);
         objects.delete(key);
         objects.putIfAbsent(key, content);
-        times.put(key, Instant.ofEpochSecond(TIME.incrementAndGet()));
+        times.put(key, clock.instant().plusNanos(TIME.incrementAndGet()));
     }
 
     /** Changes an object, but not its time. */

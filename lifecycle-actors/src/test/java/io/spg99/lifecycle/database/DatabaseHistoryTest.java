@@ -54,6 +54,7 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import io.spg99.storage.wal.TimelineId;
@@ -554,6 +555,45 @@ class DatabaseHistoryTest {
         assertEquals(
                 lastCommit.toString(),
                 answers.expectMessageClass(HistoryReply.Shown.class).history().earliestLsn());
+    }
+
+    @Test
+    void givenCommitsOfAClockThatWasBehind_whenTheActorHasMoved_thenTheyStayForTheRetentionAndThenExpire() {
+        World world = running();
+        Duration behind = Duration.ofDays(30);
+        world.clockAdvances(Duration.ofHours(12));
+        Instant committed = world.clock.instant();
+        Instant dated = committed.minus(behind);
+        Duration others = ClusterClock.OF_PROCESS.leadOf(Instant.now().plus(behind));
+        ClusterClock.OF_PROCESS.compareWith(List.of(others, others));
+        try {
+            world.say(walAt(END));
+            world.pageserver.expectMessageClass(PageserverCommand.Advance.class);
+            world.awaitIdle();
+        } finally {
+            ClusterClock.OF_PROCESS.compareWith(List.of());
+        }
+        world.restart();
+        world.clockAdvances(Duration.ofHours(23));
+        world.database.tell(new Database.Locate(Moment.NOW, answers.getRef()));
+        promise(world, 3);
+        archive(END);
+        answers.expectMessageClass(HistoryReply.Located.class);
+
+        Awaitility.await("a collection").until(() -> histories.keptFrom.isAfter(Instant.MIN));
+        assertTrue(histories.keptFrom.isBefore(dated), histories.keptFrom::toString);
+        assertInstanceOf(HistoryReply.Located.class, locate(world, Moment.at(END.plus(-8))));
+        assertTrue(histories.listedFrom.isBefore(dated), histories.listedFrom::toString);
+        world.database.tell(new Database.ShowHistory(Optional.empty(), 1, answers.getRef()));
+        answers.expectMessageClass(HistoryReply.Shown.class);
+        assertTrue(histories.listedFrom.isBefore(dated), histories.listedFrom::toString);
+
+        world.timePasses(Duration.ofHours(2));
+        locate(world, Moment.at(END.plus(-8)));
+        Instant usual = committed.plus(Duration.ofHours(1));
+        assertEquals(usual, histories.listedFrom);
+        world.awaitIdle();
+        assertEquals(usual, histories.keptFrom);
     }
 
     @Test

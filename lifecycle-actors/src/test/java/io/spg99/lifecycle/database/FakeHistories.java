@@ -44,6 +44,12 @@ final class FakeHistories implements TimelineHistories {
 
     volatile boolean bucketAway;
 
+    /** The commit time from which the last collection has kept the history. */
+    volatile Instant keptFrom = Instant.MIN;
+
+    /** The commit time at which the last listing has begun. */
+    volatile Instant listedFrom = Instant.MIN;
+
     /** Its request is the end of the WAL. */
     Call<Lsn, HistoryAnswer.Archived> nextArchive() {
         return next(archives);
@@ -82,12 +88,14 @@ final class FakeHistories implements TimelineHistories {
 
     @Override
     public CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom) {
+        keptFrom = keepFrom;
         return CompletableFuture.completedStage(new Retained(base.end(), 0, 0, Optional.empty()));
     }
 
     @Override
     public CompletionStage<HistoryAnswer.Listed> commits(
             TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
+        listedFrom = since;
         if (bucketAway) {
             return CompletableFuture.failedStage(new IOException("the bucket is away"));
         }

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.spg99.compute.slot.SlotReport;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
+import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
@@ -36,6 +37,7 @@ import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -192,6 +194,12 @@ class GoldenEventsTest {
                 new DatabaseEvent.TimelineMeasured(
                         Measures.NONE.withSlots(List.of(slot)), Optional.empty(), Samples.AT),
                 ".slots");
+    }
+
+    @Test
+    void theNoteOfAClockThatWasBehindIsRead() throws Exception {
+        Measures measures = Measures.NONE.withBackdating(Optional.of(new Backdating(Duration.ofDays(30), Samples.AT)));
+        check(new DatabaseEvent.TimelineMeasured(measures, Optional.empty(), Samples.AT), ".backdating");
     }
 
     private static void check(Object value, String variant) throws Exception {

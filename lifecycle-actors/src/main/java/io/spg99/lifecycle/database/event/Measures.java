@@ -9,14 +9,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What was last heard of a timeline. Empty is what was never heard. Losing any of it only costs work, because the
- * actor then asks again.
+ * What was last heard of a timeline. Empty is what was never heard. Losing any of it but
+ * {@code backdating} only costs work, because the actor then asks again.
  *
  * @param walEnd end of the WAL that the quorum has
  * @param snapshotEnd end of the newest snapshot
  * @param storedBytes what object storage holds of the timeline, archived WAL included, after that snapshot
  * @param slots the logical slots, only for showing them: the timeline itself has their state
  * @param subscriptions the names of those that have a source, only for showing them; empty if there never was one
+ * @param backdating concerns the former timelines too
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Measures(
@@ -27,7 +28,8 @@ public record Measures(
         Optional<Archive> archive,
         Optional<Trim> trim,
         Optional<List<SlotReport.Slot>> slots,
-        Optional<List<String>> subscriptions) {
+        Optional<List<String>> subscriptions,
+        Optional<Backdating> backdating) {
 
     public static final Measures NONE = new Measures(Optional.empty(), Optional.empty(), Optional.empty());
 
@@ -85,6 +87,18 @@ public record Measures(
         this(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, Optional.empty());
     }
 
+    public Measures(
+            Optional<Lsn> walEnd,
+            Optional<Lsn> snapshotEnd,
+            Optional<Long> storedBytes,
+            Optional<Live> live,
+            Optional<Archive> archive,
+            Optional<Trim> trim,
+            Optional<List<SlotReport.Slot>> slots,
+            Optional<List<String>> subscriptions) {
+        this(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, Optional.empty());
+    }
+
     public Measures(Optional<Lsn> walEnd, Optional<Lsn> snapshotEnd, Optional<Long> storedBytes) {
         this(walEnd, snapshotEnd, storedBytes, Optional.empty(), Optional.empty(), Optional.empty());
     }
@@ -99,11 +113,25 @@ public record Measures(
                 archive.or(before::archive),
                 trim.or(before::trim),
                 slots.or(before::slots),
-                subscriptions.or(before::subscriptions));
+                subscriptions.or(before::subscriptions),
+                backdating.or(before::backdating));
+    }
+
+    /** Returns the earliest time that the WAL can show for a commit that was made at {@code start} or later. */
+    public Instant earliestCommitTime(Instant start, Instant now) {
+        return backdating
+                .filter(note -> note.concerns(start, now))
+                .map(note -> start.minus(note.by()))
+                .orElse(start);
+    }
+
+    public Measures withBackdating(Optional<Backdating> note) {
+        return new Measures(walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, note);
     }
 
     public Measures withWalEnd(Lsn end) {
-        return new Measures(Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions);
+        return new Measures(
+                Optional.of(end), snapshotEnd, storedBytes, live, archive, trim, slots, subscriptions, backdating);
     }
 
     /** Of two Pageservers one may say later what the other has said before. */
@@ -116,11 +144,13 @@ public record Measures(
                 archive,
                 trim,
                 slots,
-                subscriptions);
+                subscriptions,
+                backdating);
     }
 
     public Measures withStoredBytes(long bytes) {
-        return new Measures(walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots, subscriptions);
+        return new Measures(
+                walEnd, snapshotEnd, Optional.of(bytes), live, archive, trim, slots, subscriptions, backdating);
     }
 
     public Measures withSlots(List<SlotReport.Slot> changed) {
@@ -132,25 +162,51 @@ public record Measures(
                 archive,
                 trim,
                 Optional.of(List.copyOf(changed)),
-                subscriptions);
+                subscriptions,
+                backdating);
     }
 
     public Measures withSubscriptions(List<String> names) {
         return new Measures(
-                walEnd, snapshotEnd, storedBytes, live, archive, trim, slots, Optional.of(List.copyOf(names)));
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                trim,
+                slots,
+                Optional.of(List.copyOf(names)),
+                backdating);
     }
 
     public Measures with(Live changed) {
         return new Measures(
-                walEnd, snapshotEnd, storedBytes, Optional.of(changed), archive, trim, slots, subscriptions);
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                Optional.of(changed),
+                archive,
+                trim,
+                slots,
+                subscriptions,
+                backdating);
     }
 
     public Measures with(Archive changed) {
-        return new Measures(walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots, subscriptions);
+        return new Measures(
+                walEnd, snapshotEnd, storedBytes, live, Optional.of(changed), trim, slots, subscriptions, backdating);
     }
 
     public Measures with(Trim changed) {
         return new Measures(
-                walEnd, snapshotEnd, storedBytes, live, archive, Optional.of(changed), slots, subscriptions);
+                walEnd,
+                snapshotEnd,
+                storedBytes,
+                live,
+                archive,
+                Optional.of(changed),
+                slots,
+                subscriptions,
+                backdating);
     }
 }

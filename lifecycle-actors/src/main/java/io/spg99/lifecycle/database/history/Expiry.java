@@ -127,10 +127,7 @@ public final class Expiry {
     private void trim(HistoryPlan plan, Instant now) {
         trimming = true;
         TimelineBase base = plan.oldest().timeline();
-        // The commits of a machine whose clock is behind are younger than their times say.
-        Duration behind =
-                Collections.max(List.of(ClusterClock.OF_PROCESS.error().negated(), Duration.ZERO));
-        Instant keepFrom = now.minus(plan.retention()).minus(behind);
+        Instant keepFrom = plan.known().earliestCommitTime(now.minus(plan.retention()), now);
         actor.pipe(
                 () -> actor.histories().collect(base, keepFrom),
                 outcome -> new HistoryEvent.Collected(

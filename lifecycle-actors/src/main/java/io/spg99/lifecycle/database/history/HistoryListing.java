@@ -46,7 +46,7 @@ record HistoryListing(TimelineHistories histories, Existing database, Window win
     }
 
     private CompletionStage<HistoryAnswer.Listed> list(Window.Span span, int most) {
-        return histories.commits(span.base().timeline(), window.earliest(), before, most);
+        return histories.commits(span.base().timeline(), window.earliestCommitTime(), before, most);
     }
 
     private CompletionStage<Page> addOlder(Page page, List<Window.Span> spans) {

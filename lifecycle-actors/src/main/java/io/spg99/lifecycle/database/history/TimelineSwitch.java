@@ -65,7 +65,7 @@ public record TimelineSwitch(
                 formerEnd,
                 known.storedBytes().orElse(0L),
                 replacement,
-                known.trim().map(measures::with).orElse(measures),
+                known.trim().map(measures::with).orElse(measures).withBackdating(known.backdating()),
                 now));
         return new Step.Go(
                 describe(replacement, sealed),

@@ -78,13 +78,14 @@ public record StorageEventHandler(
             return actor.ignoreStale(advanced);
         }
         storage.onAdvanced(advanced);
+        boolean hasNewNote = storage.noteBackdating(database);
         archiving.onAdvanced(database, advanced);
         handoff.onAdvanced(database, advanced);
         if (!stopping.isLeaving()) {
             boot.prepareAhead(database, advanced);
         }
         storage.tellPageserverIfWorthwhile(database, advanced);
-        return advanced.over() ? projection.onMeasured(database) : Step.NOTHING;
+        return advanced.over() || hasNewNote ? projection.onMeasured(database) : Step.NOTHING;
     }
 
     private Step.Go onWaiting(Existing database, QuorumEvent.Waiting waiting) {

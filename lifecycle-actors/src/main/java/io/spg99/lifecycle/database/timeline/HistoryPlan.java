@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.timeline;
 
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
+import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Deletion;
@@ -124,7 +125,14 @@ public record HistoryPlan(Existing database, Measures known) {
         Instant soonest = last.get().at().plus(trimInterval());
         Optional<Instant> due =
                 last.get().snapshotEnd().equals(snapshotEnd()) ? last.get().again() : Optional.of(soonest);
-        return due.map(time -> Collections.max(List.of(time, soonest)));
+        // The collector does not know that the window gets shorter when the last backdated commit has left it.
+        Optional<Instant> shortened = known.backdating()
+                .map(Backdating::until)
+                .filter(last.get().keptFrom()::isBefore)
+                .map(until -> until.plus(retention()));
+        return Stream.concat(due.stream(), shortened.stream())
+                .min(Comparator.naturalOrder())
+                .map(time -> Collections.max(List.of(time, soonest)));
     }
 
     Duration trimInterval() {

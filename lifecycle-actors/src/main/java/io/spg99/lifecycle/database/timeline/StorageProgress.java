@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.Computes;
 import io.spg99.lifecycle.database.children.QuorumChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.event.Backdating;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.model.Base;
@@ -19,6 +20,7 @@ import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
 import java.time.Duration;
@@ -73,6 +75,21 @@ public final class StorageProgress {
     public void onAdvanced(QuorumEvent.Advanced advanced) {
         onWalEnd(advanced.end());
         lastAdvance = Optional.of(advanced);
+    }
+
+    /**
+     * Notes if this machine's clock, by which the writer dates its commits, is behind. The WAL cannot show that. Returns
+     * true if the journal lacks the note.
+     */
+    public boolean noteBackdating(Existing database) {
+        Duration behind = ClusterClock.OF_PROCESS.error().negated();
+        if (behind.isPositive()) {
+            Instant now = actor.now();
+            Optional<Backdating> last =
+                    known(database).backdating().filter(note -> note.concerns(database.historyStart(now), now));
+            measures = measures.withBackdating(Optional.of(Backdating.covering(last, behind, now)));
+        }
+        return !known(database).backdating().equals(database.measures().backdating());
     }
 
     public void onWalEnd(Lsn end) {

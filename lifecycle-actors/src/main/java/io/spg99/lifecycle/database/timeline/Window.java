@@ -31,8 +31,9 @@ import java.util.stream.Stream;
  * <p>A restore begins its timeline beyond the LSNs of the one before, so an LSN belongs to one span, as a time does.
  *
  * @param spans oldest first; the last is the current timeline
+ * @param earliestCommitTime the earliest time that the WAL can show for a commit in the window
  */
-public record Window(List<Span> spans, Instant earliest, Instant latest) {
+public record Window(List<Span> spans, Instant earliest, Instant latest, Instant earliestCommitTime) {
 
     /**
      * One timeline.
@@ -55,6 +56,11 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
         spans = List.copyOf(spans);
     }
 
+    /** Of commits whose times are right. */
+    public Window(List<Span> spans, Instant earliest, Instant latest) {
+        this(spans, earliest, latest, earliest);
+    }
+
     /** @param latest the archive has every commit that was acknowledged before this time */
     public static Window of(Existing database, Measures known, Instant now, Instant latest) {
         List<Span> spans = new ArrayList<>();
@@ -68,7 +74,8 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
                         known.trim().map(Measures.Trim::keptFrom).orElse(Instant.MIN))
                 .filter(limit -> !ClusterClock.isAhead(limit, now))
                 .reduce(database.historyStart(now), BinaryOperator.maxBy(Comparator.naturalOrder()));
-        return new Window(spans, earliest.isAfter(latest) ? latest : earliest, latest);
+        Instant start = earliest.isAfter(latest) ? latest : earliest;
+        return new Window(spans, start, latest, known.earliestCommitTime(start, now));
     }
 
     private static Span span(Base base, Instant since, Lsn end, Measures known) {
@@ -113,7 +120,7 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
                     span.equals(spans.getFirst()) || lsn.filter(span::has).isPresent();
             if (matters && span.since().isBefore(earliest)) {
                 result = result.thenCombine(
-                        histories.commits(span.base().timeline(), earliest, Optional.empty(), 0),
+                        histories.commits(span.base().timeline(), earliestCommitTime, Optional.empty(), 0),
                         (window, listed) -> window.narrowed(span, listed.earliest()));
             }
         }
@@ -125,7 +132,10 @@ public record Window(List<Span> spans, Instant earliest, Instant latest) {
         Lsn first = Lsn.min(Lsn.max(span.first(), lowest.orElse(span.first())), span.end());
         Span narrow = new Span(span.base(), span.since(), first, span.end());
         return new Window(
-                spans.stream().map(one -> one.equals(span) ? narrow : one).toList(), earliest, latest);
+                spans.stream().map(one -> one.equals(span) ? narrow : one).toList(),
+                earliest,
+                latest,
+                earliestCommitTime);
     }
 
     /** Returns empty if the moment is outside the window. An LSN needs a window that was {@link #narrowed}. */

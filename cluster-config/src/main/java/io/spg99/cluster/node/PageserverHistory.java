@@ -75,6 +75,11 @@ record PageserverHistory(
     }
 
     @Override
+    public List<Lsn> cuts(TimelineBase base, Instant time) throws IOException {
+        return reader.cuts(base, time, ClusterClock.now());
+    }
+
+    @Override
     public Optional<Lsn> earliest(TimelineBase base, Instant since) throws IOException {
         return Optional.of(reader.earliest(base, since));
     }

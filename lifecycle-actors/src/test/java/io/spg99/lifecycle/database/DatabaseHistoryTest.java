@@ -1116,6 +1116,19 @@ class DatabaseHistoryTest {
                 new HistoryReply.Conflict(AmbiguousTime.message(at.plusSeconds(300), List.of(END, commit))),
                 locate(world, time));
 
+        // The refusal also offers the cut in the former timeline, and the one after a setback in the new timeline.
+        Lsn inFormer = Samples.BASE.end().plus(8);
+        Lsn corrected = commit.plus(800);
+        histories.cuts = Map.of(
+                Samples.BASE.timeline(),
+                List.of(inFormer),
+                Samples.RESTORED.timeline().timeline(),
+                List.of(commit, corrected));
+        assertEquals(
+                new HistoryReply.Conflict(
+                        AmbiguousTime.message(at.plusSeconds(300), List.of(inFormer, END, commit, corrected))),
+                locate(world, time));
+
         // A search that has only skipped damaged WAL has found no commit.
         histories.firstReadable = histories.earliest;
         assertEquals(

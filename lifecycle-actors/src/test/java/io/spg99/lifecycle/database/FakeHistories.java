@@ -8,6 +8,7 @@ import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Instant;
@@ -41,6 +42,11 @@ final class FakeHistories implements TimelineHistories {
 
     /** What a listing says about the Pageserver's builds. */
     volatile Optional<Map<String, Set<String>>> builds = Optional.empty();
+
+    /** The positions that any time can mean in each timeline. */
+    volatile Map<TimelineId, List<Lsn>> cuts = Map.of();
+
+    volatile Optional<Instant> setBackTo = Optional.empty();
 
     volatile boolean bucketAway;
 
@@ -87,6 +93,11 @@ final class FakeHistories implements TimelineHistories {
     }
 
     @Override
+    public CompletionStage<List<Lsn>> cuts(TimelineBase base, Instant time) {
+        return CompletableFuture.completedStage(cuts.getOrDefault(base.timeline(), List.of()));
+    }
+
+    @Override
     public CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom) {
         keptFrom = keepFrom;
         return CompletableFuture.completedStage(new Retained(base.end(), 0, 0, Optional.empty()));
@@ -100,7 +111,7 @@ final class FakeHistories implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("the bucket is away"));
         }
         return CompletableFuture.completedStage(new HistoryAnswer.Listed(
-                new Commits(base.end(), Optional.empty(), List.of()),
+                new Commits(base.end(), Optional.empty(), List.of(), setBackTo),
                 false,
                 since.equals(Instant.EPOCH) ? firstReadable : earliest,
                 builds));

@@ -195,6 +195,13 @@ class ShardedDatabasesTest {
                 new HistoryCommand.Seal(seal, actor),
                 new HistoryCommand.Collect(Samples.BASE, Samples.AT, actor),
                 new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 5, actor),
+                new HistoryCommand.ListCommits(Samples.BASE, Samples.AT, Optional.empty(), 0, at, actor),
+                new HistoryAnswer.Listed(
+                        new Commits(lsn, at, List.of()),
+                        false,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(List.of(lsn))),
                 new HistoryAnswer.Working(),
                 new HistoryAnswer.Failed("no bucket"),
                 new HistoryAnswer.Failed("no build", Optional.of("17-vector")),

@@ -4,6 +4,7 @@ import io.spg99.storage.StorageMessage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.message.MessageBounds;
 import io.spg99.storage.wal.Lsn;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -54,9 +55,20 @@ public sealed interface HistoryAnswer extends StorageMessage {
      *     earlier release does not send it
      * @param builds the PostgreSQL builds with which this Pageserver can seal, each with its extensions if they are
      *     known; an earlier release does not send them
+     * @param cuts the positions that the request's {@code cutsAt} can mean; an earlier release does not send them
      */
-    record Listed(Commits commits, boolean more, Optional<Lsn> earliest, Optional<Map<String, Set<String>>> builds)
+    record Listed(
+            Commits commits,
+            boolean more,
+            Optional<Lsn> earliest,
+            Optional<Map<String, Set<String>>> builds,
+            Optional<List<Lsn>> cuts)
             implements HistoryAnswer {
+
+        public Listed(
+                Commits commits, boolean more, Optional<Lsn> earliest, Optional<Map<String, Set<String>>> builds) {
+            this(commits, more, earliest, builds, Optional.empty());
+        }
 
         public Listed(Commits commits, boolean more, Optional<Lsn> earliest) {
             this(commits, more, earliest, Optional.empty());

@@ -115,6 +115,18 @@ public final class HistoryClient implements TimelineHistories {
                 replyTo -> new HistoryCommand.ListCommits(base, since, before, limit, replyTo));
     }
 
+    @Override
+    public CompletionStage<List<Lsn>> cuts(TimelineBase base, Instant time) {
+        return ask(
+                        base.timeline(),
+                        HistoryAnswer.Listed.class,
+                        replyTo -> new HistoryCommand.ListCommits(
+                                base, time, Optional.empty(), 0, Optional.of(time), replyTo))
+                .thenApply(listed -> listed.cuts()
+                        .filter(cuts -> !cuts.isEmpty())
+                        .orElseGet(() -> listed.earliest().stream().toList()));
+    }
+
     /** Verifies or repairs a database, which can take hours. */
     public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
         TimelineId timeline = inspection.timelines().isEmpty()

@@ -44,8 +44,20 @@ public sealed interface HistoryCommand extends StorageMessage {
      * Answered with {@link HistoryAnswer.Listed}.
      *
      * @param before only commits whose records begin before this position are listed
+     * @param cutsAt a time whose possible positions are wanted; an earlier release ignores it
      */
     record ListCommits(
-            TimelineBase base, Instant since, Optional<Lsn> before, int limit, ActorRef<HistoryAnswer> replyTo)
-            implements HistoryCommand {}
+            TimelineBase base,
+            Instant since,
+            Optional<Lsn> before,
+            int limit,
+            Optional<Instant> cutsAt,
+            ActorRef<HistoryAnswer> replyTo)
+            implements HistoryCommand {
+
+        public ListCommits(
+                TimelineBase base, Instant since, Optional<Lsn> before, int limit, ActorRef<HistoryAnswer> replyTo) {
+            this(base, since, before, limit, Optional.empty(), replyTo);
+        }
+    }
 }

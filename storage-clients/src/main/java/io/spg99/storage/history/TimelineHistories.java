@@ -26,4 +26,10 @@ public interface TimelineHistories {
     CompletionStage<Retained> collect(TimelineBase base, Instant keepFrom);
 
     CompletionStage<HistoryAnswer.Listed> commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit);
+
+    /** Returns the positions that a time can mean in a timeline. Only a wrong clock makes them several. */
+    default CompletionStage<List<Lsn>> cuts(TimelineBase base, Instant time) {
+        return commits(base, time, Optional.empty(), 0)
+                .thenApply(listed -> listed.earliest().stream().toList());
+    }
 }

@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.commit.CommitCollector;
 import io.spg99.nodes.safekeeper.log.MalformedWalException;
+import io.spg99.storage.history.AmbiguousTime;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.NotableCommit;
 import io.spg99.storage.history.SealRefusedException;
@@ -76,6 +77,15 @@ public final class CommitReader {
 
     /** Returns empty if a seal can find the cut itself. See {@link SetbackSearch}. */
     public Optional<Lsn> cutAt(TimelineBase base, Instant time, Instant now) throws IOException {
+        List<Lsn> found = cuts(base, time, now);
+        if (found.size() > 1) {
+            throw new SealRefusedException(AmbiguousTime.message(time, found), false);
+        }
+        return found.stream().findFirst();
+    }
+
+    /** Returns the positions that a time can mean, or none if a seal can find the cut itself. */
+    public List<Lsn> cuts(TimelineBase base, Instant time, Instant now) throws IOException {
         List<String> manifests = new SnapshotStore(objects, base.timeline()).names();
         Optional<String> newest = manifests.reversed().stream().findFirst();
         WalArchive archive = new WalArchive(objects, base.timeline(), base.segmentSize());
@@ -91,7 +101,7 @@ public final class CommitReader {
         try {
             return SetbackSearch.isNeeded(summary, now)
                     ? new SetbackSearch(objects, base, manifests, time).find(summary, now)
-                    : Optional.empty();
+                    : List.of();
         } catch (MissingWalException | DamagedWalException e) {
             throw SealProtocol.damaged(String.valueOf(e.getMessage()));
         }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -126,7 +127,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
             case HistoryCommand.Inspect inspect -> inspect(inspect.inspection());
             case HistoryCommand.ListCommits list ->
                 run(
-                        key("list", list.base().timeline(), list.since(), list.before(), list.limit()),
+                        key("list", list.base().timeline(), list.since(), list.before(), list.limit(), list.cutsAt()),
                         readers,
                         () -> list(list));
         };
@@ -191,7 +192,10 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
                 new Commits(found.end(), found.lastCommitAt(), listed, found.setBackTo()),
                 listed.size() < found.notable().size(),
                 work.earliest(list.base(), list.since()),
-                work.builds());
+                work.builds(),
+                list.cutsAt().isPresent()
+                        ? Optional.of(work.cuts(list.base(), list.cutsAt().get()))
+                        : Optional.empty());
     }
 
     private void sweepUnlessBusy() {

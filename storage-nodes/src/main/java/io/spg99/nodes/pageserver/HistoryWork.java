@@ -38,6 +38,11 @@ public interface HistoryWork {
         return Optional.empty();
     }
 
+    /** See {@link CommitReader#cuts}. */
+    default List<Lsn> cuts(TimelineBase base, Instant time) throws IOException {
+        return List.of();
+    }
+
     /** Returns the PostgreSQL builds with which seals can run, with their extensions. Empty means unknown. */
     default Optional<Map<String, Set<String>>> builds() throws IOException {
         return Optional.empty();

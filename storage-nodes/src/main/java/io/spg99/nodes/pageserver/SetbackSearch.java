@@ -1,8 +1,6 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.commit.CutFinder;
-import io.spg99.storage.history.AmbiguousTime;
-import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.retention.ArchiveEnd;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -61,10 +59,9 @@ final class SetbackSearch {
 
     /**
      * @param summary that of the archive's end
-     * @return empty if the history does not reach back to the time
-     * @throws SealRefusedException if the time is ambiguous
+     * @return several cuts if the time is ambiguous, and none if the history does not reach back to it
      */
-    Optional<Lsn> find(CommitSummary summary, Instant now) throws IOException {
+    List<Lsn> find(CommitSummary summary, Instant now) throws IOException {
         Lsn oldest = hasFirstWal ? base.end() : SnapshotStore.endOf(manifests.getFirst());
         List<Setback> setbacks = summary.setbacks().stream()
                 .filter(setback -> !setback.lsn().isBefore(oldest))
@@ -75,7 +72,7 @@ final class SetbackSearch {
         }
         Optional<Cut> found = cutIn(setbacks, part);
         if (found.isEmpty()) {
-            return Optional.empty();
+            return List.of();
         }
         Cut cut = found.get();
 
@@ -95,11 +92,8 @@ final class SetbackSearch {
                 .filter(setback -> cut.after().filter(setback.to()::isBefore).isPresent())
                 .findFirst()
                 .ifPresent(setback -> others.add(setback.lsn()));
-        if (others.isEmpty()) {
-            return Optional.of(cut.lsn());
-        }
         others.add(cut.lsn());
-        throw new SealRefusedException(AmbiguousTime.message(time, others), false);
+        return List.copyOf(others);
     }
 
     private Optional<Cut> cutIn(List<Setback> setbacks, int part) throws IOException {

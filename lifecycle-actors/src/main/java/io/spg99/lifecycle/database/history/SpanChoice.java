@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /**
  * Chooses the timeline for a time in a database that has several. The dates of the restores decide, unless the commits of
@@ -19,7 +20,13 @@ import java.util.function.BiFunction;
 record SpanChoice(TimelineHistories histories, Window window, Instant time) {
 
     /** @param doubts the positions that the time can mean; empty if it is not ambiguous */
-    record Choice(Window.Span span, List<Lsn> doubts) {}
+    record Choice(Window.Span span, List<Lsn> doubts) {
+
+        Choice with(List<Lsn> more) {
+            return new Choice(
+                    span, Stream.concat(doubts.stream(), more.stream()).toList());
+        }
+    }
 
     /** The result never fails, because damage in another timeline must not prevent a restore. */
     CompletionStage<Choice> choose() {
@@ -42,7 +49,23 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
                         ask(
                                 index - 1,
                                 (span, listed) -> CompletableFuture.completedStage(ifEndedLater(dated, span, listed))),
-                        (later, earlier) -> later.or(() -> earlier).orElse(usual));
+                        (later, earlier) -> later.map(choice -> choice.doubts().isEmpty()
+                                        ? choice
+                                        : choice.with(earlier.orElse(usual).doubts()))
+                                .or(() -> earlier)
+                                .orElse(usual))
+                .thenCompose(choice -> withCuts(choice, dated));
+    }
+
+    /** Adds to a refusal what the time can mean in one timeline. A listing has only the cut before the first setback. */
+    private CompletionStage<Choice> withCuts(Choice choice, Window.Span span) {
+        if (choice.doubts().isEmpty()) {
+            return CompletableFuture.completedStage(choice);
+        }
+        return histories
+                .cuts(span.base().timeline(), time)
+                .exceptionally(failure -> List.of(span.end()))
+                .thenApply(choice::with);
     }
 
     private CompletionStage<Optional<Choice>> ask(
@@ -54,6 +77,9 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
         return histories
                 .commits(span.base().timeline(), time, Optional.empty(), 0)
                 .thenCompose(listed -> judge.apply(span, listed))
+                .thenCompose(found -> found.isEmpty()
+                        ? CompletableFuture.completedStage(found)
+                        : withCuts(found.get(), span).thenApply(Optional::of))
                 .exceptionally(failure -> Optional.of(new Choice(span, List.of(span.first(), span.end())))
                         .filter(doubt -> isFuture(span.since())));
     }

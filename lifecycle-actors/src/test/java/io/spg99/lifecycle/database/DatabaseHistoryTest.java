@@ -1080,6 +1080,34 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenACreationOfAClockThatWasAhead_whenItsDateHasPassed_thenAnEarlierTimeWithCommitsIsAmbiguous() {
+        Instant wrong = new MutableClock().instant().minusSeconds(5);
+        World world = World.after(
+                KIT,
+                histories.services(0),
+                new DatabaseCreated(Samples.spec("db1"), wrong),
+                BaseMade.of(new Base("image", Samples.BASE), wrong),
+                new TimelineCreated(wrong));
+        Instant time = wrong.minusSeconds(65);
+        assertInstanceOf(HistoryReply.Outside.class, locate(world, Moment.at(time)));
+
+        histories.cuts = Map.of(Samples.BASE.timeline(), List.of(END));
+        histories.setBackTo = Optional.of(time.minusSeconds(1));
+        HistoryReply ambiguous =
+                new HistoryReply.Conflict(AmbiguousTime.message(time, List.of(Samples.BASE.end(), END)));
+        assertEquals(ambiguous, locate(world, Moment.at(time)));
+
+        // There is no setback if the first commit came after the correction.
+        histories.setBackTo = Optional.empty();
+        histories.earliest = Optional.of(END);
+        assertEquals(ambiguous, locate(world, Moment.at(time)));
+
+        assertInstanceOf(HistoryReply.Outside.class, locate(world, Moment.at(time.minus(Duration.ofDays(400)))));
+        histories.bucketAway = true;
+        assertInstanceOf(HistoryReply.Outside.class, locate(world, Moment.at(time)));
+    }
+
+    @Test
     void givenARestoreOfAClockThatWasAhead_whenItIsCorrected_thenNoMomentIsTakenFromTheFormerTimeline() {
         Instant at = new MutableClock().instant().minusSeconds(600);
         Instant wrong = at.plus(Duration.ofHours(9));

@@ -96,7 +96,24 @@ public record HistoryQuestions(DatabaseContext actor, StorageProgress storage, A
         CompletionStage<Void> unused = window.narrowed(actor.histories(), moment.lsn())
                 .thenApply(narrowed -> locate(database, narrowed, moment))
                 .exceptionally(failure -> mayBeInside ? unreadable(failure) : window.outside())
+                .thenCombine(ambiguityBeforeCreation(database, window, moment), (reply, doubt) -> doubt.orElse(reply))
                 .thenAccept(reply -> actor.answer(locate.replyTo(), reply));
+    }
+
+    /** A time that only the date of the creation excludes may be inside the history, if a wrong clock gave that date. */
+    private CompletionStage<Optional<HistoryReply>> ambiguityBeforeCreation(
+            Existing database, Window window, Moment moment) {
+        Instant time = moment.time().orElse(window.latest());
+        if (!time.isBefore(window.earliest())
+                || time.isBefore(database.historyStart(window.latest()))
+                || window.spans().getFirst().since().isBefore(window.earliest())) {
+            return CompletableFuture.completedStage(Optional.empty());
+        }
+        return new SpanChoice(actor.histories(), window, time)
+                .doubtsBeforeCreation()
+                .thenApply(doubts -> doubts.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(new HistoryReply.Conflict(AmbiguousTime.message(time, doubts))));
     }
 
     private CompletionStage<HistoryReply> locateTime(Existing database, Window window, Moment moment) {

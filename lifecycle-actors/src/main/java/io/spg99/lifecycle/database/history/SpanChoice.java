@@ -57,6 +57,33 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
                 .thenCompose(choice -> withCuts(choice, dated));
     }
 
+    /**
+     * Returns the positions that a time before the date of the first timeline can mean. There are none unless its commits
+     * show that the date may be wrong. The result never fails.
+     */
+    CompletionStage<List<Lsn>> doubtsBeforeCreation() {
+        Window.Span first = window.spans().getFirst();
+        Window.Span dated = window.spanAt(time);
+        Choice doubt = new Choice(first, List.of(first.first()));
+        CompletionStage<Optional<Choice>> found = dated.equals(first)
+                ? ask(
+                        0,
+                        (span, listed) -> mayHaveBegunEarlier(span, listed)
+                                .thenApply(may -> Optional.of(doubt).filter(any -> may)))
+                : withCuts(doubt, first)
+                        .thenCompose(choice -> withCuts(choice, dated))
+                        .thenApply(Optional::of);
+        return found.thenApply(choice -> choice.map(Choice::doubts).orElse(List.of()));
+    }
+
+    private CompletionStage<Boolean> mayHaveBegunEarlier(Window.Span span, HistoryAnswer.Listed listed) {
+        boolean wasSetBack =
+                listed.commits().setBackTo().filter(span.since()::isAfter).isPresent();
+        return wasSetBack || !ClusterClock.isAhead(span.since(), time)
+                ? CompletableFuture.completedStage(wasSetBack)
+                : hasCommitsUpToTime(span, listed);
+    }
+
     /** Adds to a refusal what the time can mean in one timeline. A listing has only the cut before the first setback. */
     private CompletionStage<Choice> withCuts(Choice choice, Window.Span span) {
         if (choice.doubts().isEmpty()) {

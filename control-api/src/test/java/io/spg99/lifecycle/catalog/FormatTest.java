@@ -71,7 +71,9 @@ class FormatTest {
                         Format.V9,
                         Set.of("PATCHES"),
                         Format.V11,
-                        Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD")),
+                        Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD"),
+                        Format.V12,
+                        Set.of("CUT_LINEAGES")),
                 features);
     }
 

@@ -62,10 +62,18 @@ public sealed interface DatabaseReply extends LifecycleMessage {
     /** There is no such database, or there is none any longer. */
     record NotFound() implements DatabaseReply {}
 
-    /** The actor cannot answer now. The same request may succeed in a moment. */
-    record Unavailable(String message) implements DatabaseReply {
+    /**
+     * The actor cannot answer now. The same request may succeed in a moment.
+     *
+     * @param interrupted whether the actor stopped or restarted with the request open; an earlier release sends false
+     */
+    record Unavailable(String message, boolean interrupted) implements DatabaseReply {
         public Unavailable {
             message = MessageBounds.text(message);
+        }
+
+        public Unavailable(String message) {
+            this(message, false);
         }
     }
 

@@ -41,10 +41,18 @@ public sealed interface HistoryReply extends LifecycleMessage {
 
     record NotFound() implements HistoryReply {}
 
-    /** The same request may succeed in a moment. */
-    record Unavailable(String message) implements HistoryReply {
+    /**
+     * The same request may succeed in a moment.
+     *
+     * @param interrupted whether the actor stopped or restarted with the request open; an earlier release sends false
+     */
+    record Unavailable(String message, boolean interrupted) implements HistoryReply {
         public Unavailable {
             message = MessageBounds.text(message);
+        }
+
+        public Unavailable(String message) {
+            this(message, false);
         }
     }
 }

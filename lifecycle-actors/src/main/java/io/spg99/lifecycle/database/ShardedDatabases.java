@@ -175,12 +175,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> create(DatabaseSpec spec) {
-        return ask(spec.databaseId(), replyTo -> new Database.Create(spec, replyTo), createTimeout);
+        return askRepeatable(spec.databaseId(), replyTo -> new Database.Create(spec, replyTo), createTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> describe(String databaseId) {
-        return ask(databaseId, Database.Describe::new, askTimeout);
+        return askRepeatable(databaseId, Database.Describe::new, askTimeout);
     }
 
     @Override
@@ -191,42 +191,42 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> start(String databaseId) {
-        return ask(databaseId, Database.Start::new, askTimeout);
+        return askRepeatable(databaseId, Database.Start::new, askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> startSubscriber(String databaseId) {
-        return ask(databaseId, replyTo -> new Database.Start(true, replyTo), askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.Start(true, replyTo), askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> runJobs(String databaseId, Instant dueSince) {
-        return ask(databaseId, replyTo -> new Database.JobsDue(dueSince, replyTo), askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.JobsDue(dueSince, replyTo), askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> disconnect(String databaseId) {
-        return ask(databaseId, Database.Disconnect::new, askTimeout);
+        return askRepeatable(databaseId, Database.Disconnect::new, askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> stop(String databaseId) {
-        return ask(databaseId, Database.Stop::new, askTimeout);
+        return askRepeatable(databaseId, Database.Stop::new, askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> change(String databaseId, Tunables tunables, Optional<Profile> size) {
-        return ask(databaseId, replyTo -> new Database.Change(tunables, size, replyTo), askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.Change(tunables, size, replyTo), askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> rename(String databaseId, String from, String to) {
-        return ask(databaseId, replyTo -> new Database.Rename(from, to, replyTo), askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.Rename(from, to, replyTo), askTimeout);
     }
 
     @Override
     public CompletionStage<DatabaseReply> scale(String databaseId, Profile profile) {
-        return ask(databaseId, replyTo -> new Database.Scale(profile, replyTo), askTimeout);
+        return askRepeatable(databaseId, replyTo -> new Database.Scale(profile, replyTo), askTimeout);
     }
 
     @Override
@@ -246,7 +246,7 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<DatabaseReply> undelete(DatabaseSpec spec, Instant deletedAt) {
-        return ask(
+        return askRepeatable(
                 spec.databaseId(),
                 replyTo -> new Database.Undelete(spec.name(), spec.tenant(), deletedAt, replyTo),
                 askTimeout);
@@ -254,14 +254,12 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public CompletionStage<HistoryReply> locate(String databaseId, Moment moment) {
-        return sharding.entityRefFor(Database.KEY, databaseId)
-                .ask(replyTo -> new Database.Locate(moment, replyTo), askTimeout);
+        return askHistory(databaseId, replyTo -> new Database.Locate(moment, replyTo), askTimeout);
     }
 
     @Override
     public CompletionStage<HistoryReply> show(String databaseId, Optional<Lsn> before, int limit) {
-        return sharding.entityRefFor(Database.KEY, databaseId)
-                .ask(replyTo -> new Database.ShowHistory(before, limit, replyTo), createTimeout);
+        return askHistory(databaseId, replyTo -> new Database.ShowHistory(before, limit, replyTo), createTimeout);
     }
 
     @Override
@@ -283,6 +281,24 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public CompletionStage<DatabaseReply> move(String databaseId, GroupMove move) {
         return ask(databaseId, replyTo -> new Database.ChangeGroup(move, replyTo), createTimeout);
+    }
+
+    /** Sends a request that has the same effect if the database gets it twice. */
+    private CompletionStage<DatabaseReply> askRepeatable(
+            String databaseId, Function<ActorRef<DatabaseReply>, Database.Command> command, Duration timeout) {
+        return InterruptedRequest.repeat(
+                left -> ask(databaseId, command, left),
+                reply -> reply instanceof DatabaseReply.Unavailable later && later.interrupted(),
+                timeout);
+    }
+
+    /** Sends a request that only reads. */
+    private CompletionStage<HistoryReply> askHistory(
+            String databaseId, Function<ActorRef<HistoryReply>, Database.Command> command, Duration timeout) {
+        return InterruptedRequest.repeat(
+                left -> sharding.entityRefFor(Database.KEY, databaseId).ask(command, left),
+                reply -> reply instanceof HistoryReply.Unavailable later && later.interrupted(),
+                timeout);
     }
 
     private CompletionStage<DatabaseReply> ask(

@@ -116,7 +116,8 @@ class ShardedDatabasesTest {
                 new DatabaseReply.Described(view),
                 new DatabaseReply.Conflict("no"),
                 new DatabaseReply.NotFound(),
-                new DatabaseReply.Unavailable("later"));
+                new DatabaseReply.Unavailable("later"),
+                new DatabaseReply.Unavailable("moved", true));
         Stream.concat(leases, others).forEach(message -> serialization.verifySerialization(message, true));
     }
 

@@ -44,8 +44,12 @@ final class ShardingKit {
     }
 
     static DatabaseServices services(ActorTestKit kit, ActorRef<PoolsCommand> pools) {
+        return services(kit, pools, quorum());
+    }
+
+    static DatabaseServices services(ActorTestKit kit, ActorRef<PoolsCommand> pools, Behavior<QuorumCommand> quorum) {
         return new DatabaseServices(
-                base -> quorum(),
+                base -> quorum,
                 (spec, owner) -> Behaviors.empty(),
                 owner -> Behaviors.receiveMessage(message -> {
                     pools.tell(message);

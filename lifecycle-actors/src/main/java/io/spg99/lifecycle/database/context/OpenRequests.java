@@ -51,7 +51,7 @@ public final class OpenRequests {
 
     private synchronized void add(Request request) {
         if (stashed.size() + begun.size() == CAPACITY) {
-            refuse((begun.isEmpty() ? stashed : begun).removeFirst(), TOO_MANY);
+            refuse((begun.isEmpty() ? stashed : begun).removeFirst(), TOO_MANY, false);
         }
         stashed.addLast(request);
     }
@@ -92,13 +92,13 @@ public final class OpenRequests {
 
     /** Tells the sender of a request that was taken that the actor cannot finish it. */
     public static void refuse(Request request) {
-        refuse(request, INTERRUPTED);
+        refuse(request, INTERRUPTED, true);
     }
 
-    private static void refuse(Request request, String reason) {
+    private static void refuse(Request request, String reason, boolean interrupted) {
         switch (request) {
-            case LifecycleRequest asked -> asked.replyTo().tell(new DatabaseReply.Unavailable(reason));
-            case HistoryRequest asked -> asked.replyTo().tell(new HistoryReply.Unavailable(reason));
+            case LifecycleRequest asked -> asked.replyTo().tell(new DatabaseReply.Unavailable(reason, interrupted));
+            case HistoryRequest asked -> asked.replyTo().tell(new HistoryReply.Unavailable(reason, interrupted));
             case Look look -> look.replyTo().tell(StatementsSeen.ASLEEP);
         }
     }

@@ -23,7 +23,8 @@ import scala.jdk.javaapi.CollectionConverters;
  *   has not seen the latest reports         loss is not detected yet
  * </pre>
  *
- * <p>A lost machine reports nothing, so its clients do not wait for the last two conditions.
+ * <p>A lost machine reports nothing, so its clients do not wait for the last two conditions. These waits only
+ * save members. That at most one side survives does not depend on them.
  */
 final class DowningDelay {
 
@@ -71,8 +72,12 @@ final class DowningDelay {
         if (view.hasIndirectlyConnected() && view.mayReporterBeLost()) {
             return due.compareTo(detectionTime.plus(LOSS_LIMIT)) > 0;
         }
-        return due.compareTo(detectionTime.plus(LIMIT)) > 0
-                || (view.haveVotersHeard() && !view.isOneAloneInDoubt() && !mayFindMoreCuts());
+        return isOverdue(due) || (view.haveVotersHeard() && !view.isOneAloneInDoubt() && !mayFindMoreCuts());
+    }
+
+    /** True if every member that runs and is connected has had the time to see the latest reports. */
+    boolean isOverdue(Duration due) {
+        return due.compareTo(detectionTime.plus(LIMIT)) > 0;
     }
 
     private boolean mayFindMoreCuts() {

@@ -5,8 +5,10 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.pekko.cluster.HeartbeatNodeRing;
 import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.Reachability;
@@ -22,11 +24,15 @@ import scala.jdk.javaapi.CollectionConverters;
  * is lost while another leaves, as in a rolling restart. Of two control nodes it keeps the one with the first address,
  * even if that one is alone.
  *
+ * <p>A member is <em>heard</em> if it has seen the latest state, which proves that it is on this side. The others are
+ * <em>silent</em>, and a silent member is <em>missed</em> once a heard one reports it. Reports alone cannot show the
+ * sides: only a few members watch each one, and reports of the other side may have crossed before the last link broke.
+ *
  * <pre>
- * failure                          downed
- * members that nobody reaches      the side with fewer control nodes, or else the side with fewer members
- * cut links between live members   the cheapest set of members that has an end of each link: {@link CutLinks}
- * both                             that set, and the smaller side of the others
+ * who is a {@link WinningSide}            downed
+ * the heard members                       the missed members, and the cheapest end of each cut link: {@link CutLinks}
+ * only all members that are not missed    nobody, until more members are heard or missed
+ * not even those                          all members that are not missed
  * </pre>
  *
  * <p>No stored data depends on this choice, because the promises at the Safekeepers fence the writers.
@@ -38,7 +44,6 @@ final class FewestDowned extends DowningStrategy {
 
     private static final int COST_OF_OTHERS = 2;
 
-    private final String dataCenter;
     private final UniqueAddress self;
     private final Option<String> role;
     private final int watchers;
@@ -48,13 +53,14 @@ final class FewestDowned extends DowningStrategy {
 
     private @Nullable Counted counted;
 
+    private boolean overdue;
+
     /**
      * @param role of the members whose majority counts
-     * @param watchers how many members watch each one at most
+     * @param watchers how many members each one watches in Pekko's ring
      */
     FewestDowned(String dataCenter, UniqueAddress self, Option<String> role, int watchers) {
         super(dataCenter, self);
-        this.dataCenter = dataCenter;
         this.self = self;
         this.role = role;
         this.watchers = watchers;
@@ -63,6 +69,14 @@ final class FewestDowned extends DowningStrategy {
     @Override
     public Option<String> role() {
         return role;
+    }
+
+    /**
+     * Pekko's ring gives no new watcher to a member that is reported already, so no heard member may ever report it.
+     * When the decision is overdue, anybody's report therefore makes a silent member a missed one.
+     */
+    void setOverdue(boolean overdue) {
+        this.overdue = overdue;
     }
 
     /**
@@ -93,7 +107,7 @@ final class FewestDowned extends DowningStrategy {
     public scala.collection.immutable.Set<UniqueAddress> unreachable() {
         Set<UniqueAddress> members = new HashSet<>(CollectionConverters.asJava(super.unreachable()));
         members.removeIf(this::hasOnlyOutdatedReports);
-        return CollectionConverters.asScala(members).toSet();
+        return toScala(members);
     }
 
     @Override
@@ -114,22 +128,38 @@ final class FewestDowned extends DowningStrategy {
                 .collect(Collectors.toSet());
     }
 
-    /** Returns the silent members that all their watchers on this side miss. */
+    /** Returns the missed members that have made reports, and that all their watchers on this side report. */
     private Set<UniqueAddress> lost(Reachability all) {
-        List<UniqueAddress> thisSide = CollectionConverters.asJava(members()).stream()
-                .map(Member::uniqueAddress)
-                .filter(member -> all.isReachable(self, member))
-                .toList();
-        int needed = Math.clamp(thisSide.size(), 1, watchers);
-        return silentMembers()
-                .filter(member -> countReports(all, thisSide, member) >= needed)
+        Set<UniqueAddress> missed = missed(all, false);
+        Set<UniqueAddress> lost = new HashSet<>(missed);
+        lost.retainAll(CollectionConverters.asJava(all.allObservers()));
+        if (lost.isEmpty()) {
+            return lost;
+        }
+        Set<UniqueAddress> everybody = addresses(allMembersInDC());
+        everybody.add(self);
+        HeartbeatNodeRing ring = new HeartbeatNodeRing(self, toScala(everybody), toScala(Set.of()), watchers);
+        for (UniqueAddress watcher : addresses(members())) {
+            if (!missed.contains(watcher)) {
+                scala.collection.Set<UniqueAddress> watched = ring.receivers(watcher);
+                lost.removeIf(member -> watched.contains(member) && all.isReachable(watcher, member));
+            }
+        }
+        return lost;
+    }
+
+    private Set<UniqueAddress> missed(Reachability all, boolean byAnybody) {
+        Set<UniqueAddress> notDown = notDown();
+        Set<UniqueAddress> silent = silentMembers().collect(Collectors.toSet());
+        return CollectionConverters.asJava(all.records()).stream()
+                .filter(report -> byAnybody || (hasHeard(report.observer()) && notDown.contains(report.observer())))
+                .map(Reachability.Record::subject)
+                .filter(silent::contains)
                 .collect(Collectors.toSet());
     }
 
-    private static long countReports(Reachability all, List<UniqueAddress> observers, UniqueAddress subject) {
-        return observers.stream()
-                .filter(observer -> !all.isReachable(observer, subject))
-                .count();
+    private Set<UniqueAddress> missed() {
+        return missed(super.reachability(), overdue);
     }
 
     /**
@@ -137,11 +167,7 @@ final class FewestDowned extends DowningStrategy {
      * majority does not down them, so their reports would block the cluster for ever if they did not count.
      */
     private Stream<UniqueAddress> silentMembers() {
-        return CollectionConverters.asJava(
-                        members(/* includingPossiblyUp= */ true, /* excludingPossiblyExiting= */ false))
-                .stream()
-                .map(Member::uniqueAddress)
-                .filter(member -> !hasHeard(member));
+        return downable().stream().filter(member -> !hasHeard(member));
     }
 
     /** True if all members whose majority counts, and that seem to be reachable, have the same view of the cluster as this one. */
@@ -170,55 +196,75 @@ final class FewestDowned extends DowningStrategy {
 
     @Override
     public DowningStrategy.Decision decide() {
-        if (hasIndirectlyConnected()) {
-            return DowningStrategy.DownIndirectlyConnected$.MODULE$;
-        }
-        if (membersWithRole().isEmpty()) {
+        boolean onlyCutLinks = hasIndirectlyConnected() && missed().isEmpty();
+        if (membersWithRole().isEmpty() && !onlyCutLinks) {
             return DowningStrategy.DownAll$.MODULE$;
         }
-        return isLargerSide() ? DowningStrategy.DownUnreachable$.MODULE$ : DowningStrategy.DownReachable$.MODULE$;
+        Set<UniqueAddress> notMissed = notMissed();
+        if (!wins(member -> hasHeard(member) || notMissed.contains(member))) {
+            return DowningStrategy.DownReachable$.MODULE$;
+        }
+        return hasIndirectlyConnected()
+                ? DowningStrategy.DownIndirectlyConnected$.MODULE$
+                : DowningStrategy.DownUnreachable$.MODULE$;
     }
 
-    private boolean isLargerSide() {
-        int more =
-                reachableMembersWithRole().size() - unreachableMembersWithRole().size();
-        if (more == 0) {
-            more = reachableMembers().size() - unreachableMembers().size();
-        }
-        return more == 0 ? !unreachable(membersWithRole().head()) : more > 0;
+    private boolean wins(Predicate<UniqueAddress> isHere) {
+        return WinningSide.isHere(
+                CollectionConverters.asJava(allMembersInDC()),
+                member -> isHere.test(member.uniqueAddress()),
+                this::isOfRole);
     }
 
     @Override
     public scala.collection.immutable.Set<UniqueAddress> nodesToDown(DowningStrategy.Decision decision) {
-        if (!decision.isIndirectlyConnected()) {
-            return super.nodesToDown(decision);
+        if (decision.equals(DowningStrategy.DownReachable$.MODULE$)) {
+            return toScala(notMissed());
         }
-        Set<UniqueAddress> dear = CollectionConverters.asJava(allMembersInDC()).stream()
+        if (decision.isIndirectlyConnected() || decision.equals(DowningStrategy.DownUnreachable$.MODULE$)) {
+            // The count comes first. Without the ends of cut links, a minority could look like half of the cluster.
+            return toScala(wins(this::hasHeard) ? downedByTheWinner() : Set.of());
+        }
+        return super.nodesToDown(decision);
+    }
+
+    private Set<UniqueAddress> downedByTheWinner() {
+        Set<UniqueAddress> control = CollectionConverters.asJava(allMembersInDC()).stream()
                 .filter(this::isOfRole)
                 .map(Member::uniqueAddress)
                 .collect(Collectors.toSet());
-        Set<UniqueAddress> down = new HashSet<>(
-                CutLinks.toGiveUp(cutLinks(), member -> dear.contains(member) ? COST_OF_CONTROL : COST_OF_OTHERS));
-        FewestDowned others = without(down);
-        if (!others.unreachable().isEmpty()) {
-            DowningStrategy.Decision then = others.decide();
-            if (then.isIndirectlyConnected()) {
-                return super.nodesToDown(decision);
+        Set<UniqueAddress> down = new HashSet<>(missed());
+        down.addAll(
+                CutLinks.toGiveUp(cutLinks(), member -> control.contains(member) ? COST_OF_CONTROL : COST_OF_OTHERS));
+        // Of a link between a silent and a heard member, the heard end is known to be alive.
+        for (Reachability.Record report :
+                CollectionConverters.asJava(reachability().records())) {
+            if (!hasHeard(report.observer()) && hasHeard(report.subject())) {
+                down.add(report.observer());
             }
-            down.addAll(CollectionConverters.asJava(others.nodesToDown(then)));
         }
-        return CollectionConverters.asScala(down).toSet();
+        return down;
     }
 
+    private Set<UniqueAddress> notMissed() {
+        Set<UniqueAddress> members = downable();
+        members.removeAll(missed());
+        return members;
+    }
+
+    private Set<UniqueAddress> downable() {
+        return addresses(members(/* includingPossiblyUp= */ true, /* excludingPossiblyExiting= */ false));
+    }
+
+    /** Returns the cut links between heard members. */
     private List<Link<UniqueAddress>> cutLinks() {
-        Set<UniqueAddress> living = CollectionConverters.asJava(indirectlyConnected());
         List<UniqueAddress> order = CollectionConverters.asJava(allMembersInDC()).stream()
                 .sorted(Comparator.comparing((Member member) -> !isOfRole(member))
                         .thenComparing(Member::address, Member.addressOrdering()))
                 .map(Member::uniqueAddress)
                 .toList();
         return CollectionConverters.asJava(reachability().records()).stream()
-                .filter(cut -> living.contains(cut.observer()) && living.contains(cut.subject()))
+                .filter(cut -> hasHeard(cut.observer()) && hasHeard(cut.subject()))
                 .map(cut -> order.indexOf(cut.observer()) < order.indexOf(cut.subject())
                         ? new Link<>(cut.observer(), cut.subject())
                         : new Link<>(cut.subject(), cut.observer()))
@@ -232,24 +278,13 @@ final class FewestDowned extends DowningStrategy {
         return role.forall(member::hasRole);
     }
 
-    /** The same cluster without some of its members. */
-    private FewestDowned without(Set<UniqueAddress> down) {
-        FewestDowned others = new FewestDowned(dataCenter, self, role, watchers);
-        Reachability left =
-                reachability().filterRecords(cut -> !down.contains(cut.observer()) && !down.contains(cut.subject()));
-        Set<UniqueAddress> unreachable = CollectionConverters.asJava(left.allUnreachableOrTerminated());
-        for (Member member : CollectionConverters.asJava(allMembersInDC())) {
-            if (down.contains(member.uniqueAddress())) {
-                continue;
-            }
-            if (unreachable.contains(member.uniqueAddress())) {
-                others.addUnreachable(member);
-            } else {
-                others.addReachable(member);
-            }
-        }
-        others.setReachability(left);
-        others.setSeenBy(seenBy());
-        return others;
+    private static Set<UniqueAddress> addresses(scala.collection.Set<Member> members) {
+        return CollectionConverters.asJava(members).stream()
+                .map(Member::uniqueAddress)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    private static scala.collection.immutable.Set<UniqueAddress> toScala(Set<UniqueAddress> members) {
+        return CollectionConverters.asScala(members).toSet();
     }
 }

@@ -34,10 +34,9 @@ final class Resolver extends SplitBrainResolverBase {
     /** Pekko asks this before each decision. */
     @Override
     public boolean isResponsible() {
-        return super.isResponsible()
-                && (strategy.unreachable().isEmpty()
-                        || delay.isOver(
-                                Duration.ofNanos(-stableDeadline().timeLeft().toNanos())));
+        Duration due = Duration.ofNanos(-stableDeadline().timeLeft().toNanos());
+        strategy.setOverdue(delay.isOverdue(due));
+        return super.isResponsible() && (strategy.unreachable().isEmpty() || delay.isOver(due));
     }
 
     @Override

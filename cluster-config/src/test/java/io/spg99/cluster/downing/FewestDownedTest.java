@@ -190,6 +190,15 @@ class FewestDownedTest {
         assertEquals(Set.copyOf(others), down(view));
     }
 
+    @Test
+    void givenTheOnlyControlNodeHasLeft_whenALinkIsCut_thenOneEndIsDowned() {
+        List<Integer> others = List.of(4, 5, 6);
+        List<Member> members =
+                others.stream().map(node -> member(node, MemberStatus.up())).toList();
+
+        assertEquals(Set.of(6), down(strategy(4, members, cut(Set.of(), new int[] {5, 6}), others)));
+    }
+
     /** Some reports crossed before the last link broke. */
     @Test
     void givenAnyPartitionAndAnyReportsFromItsOtherSide_thenBothSidesDownTheOneWithFewerControlNodes() {
@@ -209,6 +218,81 @@ class FewestDownedTest {
             boolean staysHere = here.stream().filter(node -> node <= 3).count() >= 2;
             assertAllSay(Set.copyOf(staysHere ? there : here), reports, here);
         }
+    }
+
+    /** Node 9 does not watch node 3, so not all of this side miss the author of the report that has crossed. */
+    @Test
+    void givenTwelveMembersAndACrossedReport_whenOneControlNodeHasMostMembers_thenItsSideStillGivesUp() {
+        List<Member> members = IntStream.rangeClosed(1, 12)
+                .mapToObj(node -> member(node, MemberStatus.up()))
+                .toList();
+        List<Integer> here = List.of(1, 4, 5, 6, 7, 8, 9);
+        Reachability reports = parted(here, List.of(2, 3, 10, 11, 12))
+                .reachable(address(9), address(3))
+                .unreachable(address(3), address(1));
+
+        assertEquals(Set.copyOf(here), down(strategy(4, members, reports, here)));
+    }
+
+    @Test
+    void givenALeavingControlNode_whenOnlyTheOtherSideSeesItExiting_thenBothSidesDownTheSameOne() {
+        List<Integer> small = List.of(2, 3);
+        List<Integer> large = List.of(1, 4, 5, 6, 7, 8);
+        FewestDowned behind = strategy(3, parted(small, large), small);
+        behind.add(member(2, MemberStatus.leaving()));
+        FewestDowned ahead = strategy(1, parted(large, small), large);
+        ahead.add(member(2, MemberStatus.exiting()));
+
+        assertEquals(Set.of(2, 3), down(behind));
+        assertEquals(Set.of(3), down(ahead));
+    }
+
+    @Test
+    void whenTheOtherControlNodesAreNeitherHeardNorMissed_thenNobodyIsDownedHoweverLongThatLasts() {
+        List<Integer> here = List.of(1, 4, 5);
+        FewestDowned view = strategy(1, parted(here, List.of(8)), here);
+        view.setOverdue(true);
+
+        assertEquals(Set.of(), down(view));
+    }
+
+    @Test
+    void givenTwoControlNodesThatWereDownedForCutLinks_whenTheyEnd_thenTheThirdStays() {
+        List<Integer> live = List.of(1, 4, 5, 6, 7, 8);
+        FewestDowned view = strategy(1, parted(live, List.of(2, 3)), live);
+        List.of(2, 3).forEach(node -> view.add(member(node, MemberStatus.down())));
+
+        assertEquals(Set.of(), down(view));
+    }
+
+    @Test
+    void givenTwoJoiningControlNodes_whenBothAreLost_thenTheFirstStays() {
+        List<Integer> live = List.of(1, 4, 5, 6, 7, 8);
+        FewestDowned view = strategy(1, parted(live, List.of(2, 3)), live);
+        List.of(2, 3).forEach(node -> view.add(member(node, MemberStatus.joining())));
+
+        assertEquals(Set.of(2, 3), down(view));
+    }
+
+    @Test
+    void givenTheOnlyControlNodeLeaves_whenMostOthersAreLost_thenTheyAloneAreDowned() {
+        List<Integer> lost = List.of(4, 5, 6);
+        FewestDowned view = strategy(1, oneControlNode(MemberStatus.up()), parted(List.of(1), lost), List.of(1, 7, 8));
+        view.add(member(1, MemberStatus.leaving()));
+
+        assertEquals(Set.copyOf(lost), down(view));
+    }
+
+    /** Pekko's ring gives no new watcher to a member that is reported already. */
+    @Test
+    void whenOnlyALostMemberHasReportedASilentOne_thenThatOneIsDownedAfterTheLimit() {
+        List<Integer> live = List.of(1, 2, 3, 4, 5, 6);
+        FewestDowned view = strategy(1, parted(live, List.of(8)).unreachable(address(8), address(7)), live);
+        assertEquals(Set.of(8), down(view));
+
+        view.setOverdue(true);
+
+        assertEquals(Set.of(7, 8), down(view));
     }
 
     @Test

@@ -4,27 +4,35 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.file.FileTree;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.PostgresProcesses;
 import io.spg99.tests.process.ProcessSignal;
+import io.spg99.tests.process.ReservedPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.cluster.ClusterUserAction;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** SIGINT and SIGTERM end everything within 10 s, also if something hangs. */
+/** SIGINT and SIGTERM end everything within 10 s, also if something hangs. A removal from the cluster does not end it. */
 @Slow
 @Isolated
 class DevStopIT {
@@ -36,13 +44,15 @@ class DevStopIT {
 
     private Path directory;
     private Path data;
+    private int clusterPort;
     private DevProcess dev;
 
     @BeforeEach
     void start() throws IOException {
         directory = DevProcess.temporaryDirectory();
         data = directory.resolve("data");
-        dev = DevProcess.start(data);
+        clusterPort = ReservedPorts.next();
+        dev = DevProcess.start(data, "--cluster-port", String.valueOf(clusterPort));
     }
 
     @AfterEach
@@ -118,6 +128,60 @@ class DevStopIT {
             assertEquals(status, dev.process().exitValue());
         }
         assertGoesOn();
+    }
+
+    /** A cluster may remove its node after the machine has slept. */
+    @Test
+    void whenTheClusterRemovesTheNode_thenTheProcessStartsItAgainWithItsDataAndPorts() throws Exception {
+        String id = dev.api().database("demo", "app").path("id").asText();
+        try (Connection earlier = use()) {
+            List<Long> earlierServer = PostgresProcesses.ofDatabase(data, id);
+            assertFalse(earlierServer.isEmpty());
+
+            downTheNode();
+
+            Awaitility.await("the earlier server and its connection have ended")
+                    .until(() -> !earlier.isValid(Limits.HANG_SECONDS)
+                            && Collections.disjoint(earlierServer, PostgresProcesses.ofDatabase(data, id)));
+        }
+        Awaitility.await("a client finds its row at the same port")
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .untilAsserted(() -> {
+                    try (Connection connection = dev.connect()) {
+                        assertEquals(1, FirstColumn.number(connection, "SELECT count(*) FROM kept"));
+                    }
+                });
+        try (Connection connection = use()) {
+            assertEquals(2, FirstColumn.number(connection, "SELECT count(*) FROM kept"));
+        }
+        assertEquals(id, dev.api().database("demo", "app").path("id").asText());
+
+        dev.process().destroy();
+        assertEndsInTime();
+        assertEquals(143, dev.process().exitValue());
+    }
+
+    /** Sends the command that a split brain resolver would give, and returns when the node has started again. */
+    private void downTheNode() throws Exception {
+        Address node = new Address("pekko", "spg99", "127.0.0.1", clusterPort);
+        ActorSystem sender = ActorSystem.create(
+                "sender", ConfigFactory.parseString("""
+                        pekko.actor.provider = remote
+                        pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
+                        """).withFallback(ConfigFactory.defaultReference()));
+        try {
+            sender.actorSelection(node + "/system/cluster/core/daemon")
+                    .resolveOne(Limits.HANG)
+                    .toCompletableFuture()
+                    .get()
+                    .tell(new ClusterUserAction.Down(node), ActorRef.noSender());
+            Awaitility.await("the second start")
+                    .until(() ->
+                            Files.readString(data.resolve("logs/spg99.log")).split("dev platform is running", -1).length
+                                    > 2);
+        } finally {
+            sender.terminate();
+        }
     }
 
     @Test

@@ -1,12 +1,7 @@
 # This workflow has passed actionlint, but has never run.
-# It runs the quick tests, because .ci/run needs root on Debian 12.
 name: Build
 
-on:
-  push:
-    branches: [main]
-    tags: ["**"]
-  pull_request:
+on: [push, pull_request]
 
 permissions:
   contents: read
@@ -14,16 +9,65 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25", cache: maven}
-      - run: mvn --batch-mode --no-transfer-progress verify
+      - run: mvn --batch-mode --no-transfer-progress -Dchecked verify
+
+  image:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+      - name: Build the Dockerfile
+        run: docker compose build
+      - name: Query the image
+        run: docker compose up --no-build --wait && docker compose exec -T db psql app -c 'SELECT version()'
+      - if: failure()
+        run: docker compose logs
+
+  release:
+    if: github.ref_type == 'tag'
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1, 2, 3, 4]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 350
+    # The tests need root on Debian 12, and create namespaces. Their overlays cannot lie on the container's own overlay.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size 2g
+      volumes: [/tmp, /var/tmp, /var/lib/containers]
+    steps:
+      - name: Install Git and Maven
+        run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates curl git maven
+      # The tests build earlier releases from the history.
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0}
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: "25"}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none, micromamba-binary-path: /usr/local/bin/micromamba}
+      - name: Run this part of the tests
+        run: |
+          git config --global --add safe.directory '*'
+          .ci/release --part ${{ matrix.part }}/4 --minutes 270 --record release-record
+      - if: always()
+        uses: actions/upload-artifact@v7
+        with:
+          name: release-record-${{ matrix.part }}
+          path: release-record
 
   packages:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [test, image, release]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
@@ -32,9 +76,7 @@ jobs:
         with: {distribution: temurin, java-version: "25", cache: maven}
       - name: Install the compiler for arm64
         run: sudo apt-get update && sudo apt-get install --yes gcc-aarch64-linux-gnu libc6-dev-arm64-cross
-      - name: Build the packages and the image
-        run: mvn --batch-mode --no-transfer-progress -Dunchecked -DskipTests -Pimage package
-      - name: Query the image
-        run: docker compose up --no-build --wait && docker compose exec -T db psql app -c 'SELECT version()'
-      - uses: actions/upload-artifact@v4
+      - name: Build the packages
+        run: mvn --batch-mode --no-transfer-progress -DskipTests package
+      - uses: actions/upload-artifact@v7
         with: {name: packages, path: distribution/target/packages, if-no-files-found: error, compression-level: 0}

@@ -52,22 +52,21 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <error-prone.version>2.52.0</error-prone.version>
     <error-prone.plugin>-Xplugin:ErrorProne @${maven.multiModuleProjectDirectory}/.mvn/errorprone.config ${error-prone.files} ${error-prone.severity}</error-prone.plugin>
-    <!-- CI sets this to an option that leaves out unchanged files. -->
+    <!-- .ci/quick sets this to an option that leaves out unchanged files. -->
     <error-prone.files/>
     <error-prone.severity/>
     <nullaway.version>0.14.3</nullaway.version>
-    <!-- The quick tier; the profiles "all" and "long" change these. CONTRIBUTING.md describes the tiers. -->
+    <spotless.goal>check</spotless.goal>
+    <!-- These select the tests of a plain "mvn verify". The profiles "all", "release" and "long" change them. -->
     <test.excluded.tags>slow,long</test.excluded.tags>
     <spg99.long>false</spg99.long>
     <unit.tests.phase>test</unit.tests.phase>
     <slow.tests.phase>none</slow.tests.phase>
     <!-- A module with tests that are marked @AlsoOnPostgres18 sets this to the phase of the slow tests. -->
     <postgres-18.tests.phase>none</postgres-18.tests.phase>
-    <!-- The share of the @LongRunning tests that -Pall adds. Share 0 is empty. -->
-    <spg99.share>0</spg99.share>
     <!-- Recording a class archive pays off only where tests start many JVMs. -->
     <spg99.train>false</spg99.train>
-    <!-- The integration classes that run at a time. With one, the quick tier starts only one platform, and no class
+    <!-- The integration classes that run at a time. With one, "mvn verify" starts only one platform, and no class
          disturbs the time limits of -Plong. -->
     <test.workers>1</test.workers>
     <!-- HangDetector ends the build when a test has run for this long. -->
@@ -592,6 +591,7 @@
               <spg99.long>${spg99.long}</spg99.long>
               <spg99.tools>${spg99.tools}</spg99.tools>
               <spg99.skipped>${spg99.skipped}</spg99.skipped>
+              <spg99.events>${maven.multiModuleProjectDirectory}/target/test-events.tsv</spg99.events>
               <spg99.times>${maven.multiModuleProjectDirectory}/target/test-times.txt</spg99.times>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
@@ -638,6 +638,7 @@
               <spg99.hang.seconds>${spg99.hang.seconds}</spg99.hang.seconds>
               <spg99.long>${spg99.long}</spg99.long>
               <spg99.skipped>${spg99.skipped}</spg99.skipped>
+              <spg99.events>${maven.multiModuleProjectDirectory}/target/test-events.tsv</spg99.events>
               <spg99.times>${maven.multiModuleProjectDirectory}/target/test-times.txt</spg99.times>
               <spg99.prepared>${maven.multiModuleProjectDirectory}/target/prepared</spg99.prepared>
             </systemPropertyVariables>
@@ -647,6 +648,29 @@
               <goals>
                 <goal>integration-test</goal>
                 <goal>verify</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>${spotless.version}</version>
+          <configuration>
+            <java>
+              <palantirJavaFormat>
+                <version>${palantir-java-format.version}</version>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+              <trimTrailingWhitespace/>
+              <endWithNewline/>
+            </java>
+          </configuration>
+          <executions>
+            <execution>
+              <phase>process-sources</phase>
+              <goals>
+                <goal>${spotless.goal}</goal>
               </goals>
             </execution>
           </executions>
@@ -672,6 +696,7 @@
                   <directory>target</directory>
                   <includes>
                     <include>skipped-tests.txt</include>
+                    <include>test-events.tsv</include>
                     <include>test-times.txt</include>
                   </includes>
                 </fileset>
@@ -750,11 +775,11 @@
 
   <profiles>
     <profile>
-      <!-- The static checks take most of a build's time, so the launcher leaves them out with -Dunchecked. -->
+      <!-- The static checks take most of a build's time, so they need -Dchecked. ./run-test and the scripts in .ci set it. -->
       <id>static-checks</id>
       <activation>
         <property>
-          <name>!unchecked</name>
+          <name>checked</name>
         </property>
       </activation>
       <properties>
@@ -810,37 +835,31 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>${spotless.version}</version>
-            <configuration>
-              <java>
-                <palantirJavaFormat>
-                  <version>${palantir-java-format.version}</version>
-                </palantirJavaFormat>
-                <removeUnusedImports/>
-                <trimTrailingWhitespace/>
-                <endWithNewline/>
-              </java>
-            </configuration>
-            <executions>
-              <execution>
-                <phase>process-sources</phase>
-                <goals>
-                  <goal>${spotless.goal}</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Pall: also the tests marked @Slow, and with -Dspg99.share=N a share of the long ones. -->
+      <!-- mvn verify -Pall: also the tests marked @Slow. -->
       <id>all</id>
       <properties>
-        <test.excluded.tags>long &amp; !share-${spg99.share}</test.excluded.tags>
+        <test.excluded.tags>long</test.excluded.tags>
         <spg99.train>true</spg99.train>
         <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
         <test.workers>3</test.workers>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn verify -Prelease: also the tests marked @LongRunning, in their short forms. -->
+      <id>release</id>
+      <properties>
+        <test.excluded.tags/>
+        <spg99.train>true</spg99.train>
+        <slow.tests.phase>${unit.tests.phase}</slow.tests.phase>
+        <test.workers>3</test.workers>
+        <!-- A rollout of the chart may take 20 minutes. -->
+        <spg99.hang.seconds>1500</spg99.hang.seconds>
+        <test.jvm.timeout.seconds>43200</test.jvm.timeout.seconds>
       </properties>
     </profile>
     <profile>
@@ -935,18 +954,7 @@
       </properties>
     </profile>
     <profile>
-      <id>check-format</id>
-      <activation>
-        <property>
-          <name>!format</name>
-        </property>
-      </activation>
-      <properties>
-        <spotless.goal>check</spotless.goal>
-      </properties>
-    </profile>
-    <profile>
-      <!-- mvn -Dformat process-sources: formats instead of checking. -->
+      <!-- mvn -Dformat process-sources: formats the Java code. -->
       <id>format</id>
       <activation>
         <property>
@@ -956,6 +964,14 @@
       <properties>
         <spotless.goal>apply</spotless.goal>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

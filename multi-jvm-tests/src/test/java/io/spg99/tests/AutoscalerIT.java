@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -36,7 +35,6 @@ class AutoscalerIT {
 
     @Test
     @LongRunning
-    @Tag("share-3")
     void givenALoadThatComesAndGoes_thenUpToL3AndBackToL1AndStoppedAndNoTransactionIsLost() throws Exception {
         Path directory = DevProcess.temporaryDirectory();
         try (DevProcess dev = DevProcess.start(directory.resolve("data"), QUICK);

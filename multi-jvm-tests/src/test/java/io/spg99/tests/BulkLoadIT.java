@@ -7,7 +7,6 @@ import io.spg99.testing.rules.LongRunning;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.DevProcess;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -17,7 +16,6 @@ class BulkLoadIT {
 
     @Test
     @LongRunning
-    @Tag("share-2")
     void givenALoadThatOutrunsTheSafekeepers_whenItCommits_thenItsWalIsRemovedAndAllOfItIsThereAfterAWake()
             throws Exception {
         Path directory = DevProcess.directoryOnDisk();

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.parallel.Isolated;
  * It needs no root. In every build, {@code ThreeMachinesIT} and {@code ClusterIT} make the same checks.
  */
 @LongRunning
-@Tag("share-10")
 @Isolated
 class JoinIT {
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.storage.postgres.Programs;
+import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.Program;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /** Prometheus accepts the files in {@code monitoring/}, each alert fires and clears, and the manual explains it. */
+@Slow
 class MonitoringFilesTest {
 
     private static final Path RULE_TESTS = Path.of("src/test/resources/monitoring/alerts-test.yml");

@@ -30,7 +30,6 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The packages, as their users have them: on machines where nothing can be built. */
@@ -130,7 +129,6 @@ class PackageIT {
 
     @Test
     @LongRunning
-    @Tag("share-10")
     void givenTheFullPackages_whenThePlatformRuns_thenNewDatabasesHavePgvector() throws Exception {
         Path out = directory.resolve("full");
         Path script = Path.of("../distribution/build.sh").toAbsolutePath();

@@ -31,7 +31,6 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A {@code dev} platform comes back from its bucket and its key file. {@code ThreeMachinesIT} recovers a cluster. */
@@ -295,7 +294,6 @@ class RecoveryIT {
 
     @Test
     @LongRunning
-    @Tag("share-1")
     void givenACommitJustBeforeAnOrderlyStop_whenRecovered_thenNothingIsMissing() throws Exception {
         try (DevProcess dev = DevProcess.start(data)) {
             recovery.backUpKeys();

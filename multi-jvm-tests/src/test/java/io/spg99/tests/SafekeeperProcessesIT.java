@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Three Safekeepers in processes of their own, beside a program that stops and dies; what only they can see goes wrong. */
@@ -112,7 +111,6 @@ class SafekeeperProcessesIT {
      */
     @Test
     @LongRunning
-    @Tag("share-10")
     void givenALedger_whenTheRestOrEverythingDies_thenNothingAcknowledgedIsMissing() throws Exception {
         Ledger ledger;
         try (DevProcess dev = startEverything()) {
@@ -151,7 +149,6 @@ class SafekeeperProcessesIT {
     /** Frozen in mid-stream: its connection to the writer stays until that gives it up. */
     @Test
     @LongRunning
-    @Tag("share-2")
     void givenAFrozenSafekeeper_whenALoadGoesOn_thenItsWalIsNotKeptAndItFillsUpFromAPeer() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);
@@ -183,7 +180,6 @@ class SafekeeperProcessesIT {
     /** What must not happen: the slot is dropped while nobody takes WAL. The transaction is lost, the database is not. */
     @Test
     @LongRunning
-    @Tag("share-10")
     void givenAWriterThatRemovedWhatNobodyHas_whenTheSafekeepersComeBack_thenItIsReplaced() throws Exception {
         try (DevProcess dev = startEverything()) {
             safekeepers.values().forEach(SafekeeperProcess::awaitReady);

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -116,7 +115,6 @@ class SharedRolesIT {
 
     @Test
     @LongRunning
-    @Tag("share-5")
     void given200SleepingDatabases_whenAPasswordChanges_thenNoneWakesAndTheOldOneOpensNone() throws SQLException {
         assertNoneWakes(200);
     }

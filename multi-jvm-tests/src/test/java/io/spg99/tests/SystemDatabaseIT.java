@@ -24,7 +24,6 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the platform knows is where its databases are: older data directories, backups and losses. */
@@ -120,7 +119,6 @@ class SystemDatabaseIT {
 
     @Test
     @LongRunning
-    @Tag("share-1")
     void givenADirectoryOfFormatOne_whenItIsBranchedAndRecoveredFromItsBucket_thenEverythingIsThere() throws Exception {
         EarlierData.unpack(data);
         BucketRecovery recovery = new BucketRecovery(data);

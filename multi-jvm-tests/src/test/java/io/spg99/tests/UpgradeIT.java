@@ -19,7 +19,6 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A data directory goes from an earlier release to this build and back. {@code ClusterIT} upgrades a cluster. */
@@ -50,7 +49,6 @@ class UpgradeIT {
 
     @Test
     @LongRunning
-    @Tag("share-18")
     @OlderRelease
     void givenADirectoryOfFormatNine_whenThisBuildAndThenItsReleaseOpenIt_thenEveryCommitIsThere() throws Exception {
         upgradeAndGoBack(
@@ -97,7 +95,6 @@ class UpgradeIT {
     /** The layers of that release have no checksums in their groups and names. */
     @Test
     @LongRunning
-    @Tag("share-18")
     @OlderRelease
     void givenACopyOfFormatNine_thenThisBuildRecoversItAndContinuesIt() throws Exception {
         recoverAndContinueCopy(InstalledTools.releaseOfFormatNine());
@@ -193,7 +190,6 @@ class UpgradeIT {
 
     @Test
     @LongRunning
-    @Tag("share-1")
     @OlderRelease
     void givenADirectoryOfFormatTwo_whenItIsBranchedAndRecoveredFromItsBucket_thenEveryCommitIsThere()
             throws Exception {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
+import io.spg99.testing.rules.Slow;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +21,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Slow
 class ClockWatchTest {
     @RegisterExtension
     private final TestMembers members = new TestMembers(ConfigFactory.empty());

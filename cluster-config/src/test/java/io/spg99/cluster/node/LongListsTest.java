@@ -10,6 +10,7 @@ import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.Evacuation;
 import io.spg99.lifecycle.database.NodeStates;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Lists that are too long for one message reach another member. They have random texts, which compress badly. */
+@Slow
 class LongListsTest {
 
     @RegisterExtension

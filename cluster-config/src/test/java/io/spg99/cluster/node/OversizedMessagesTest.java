@@ -16,6 +16,7 @@ import io.spg99.storage.safekeeper.WalSource;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens between two members when a message exceeds the frame. */
+@Slow
 class OversizedMessagesTest {
 
     private static final String LARGE =

@@ -43,13 +43,11 @@ import org.apache.pekko.cluster.MemberStatus;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotations between members that use TLS, with a real catalog. One member has no role control. */
 @LongRunning
-@Tag("share-1")
 class RotationPartTest {
 
     private static final String HOST = "127.0.0.1";

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.testing.rules.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -20,6 +21,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class ComputeGenerationTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

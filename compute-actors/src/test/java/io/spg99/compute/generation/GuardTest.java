@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.spg99.compute.testing.TestSafekeeper;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /** Rule W8, inside one writer whose Safekeepers come and go. */
 @AlsoOnPostgres18
+@Slow
 class GuardTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

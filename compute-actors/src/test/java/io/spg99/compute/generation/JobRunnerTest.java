@@ -11,6 +11,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** A writer's scheduled jobs, with the platform's libraries. The test is the Database actor and the catalog. */
+@Slow
 class JobRunnerTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

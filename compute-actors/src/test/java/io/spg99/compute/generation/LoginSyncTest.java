@@ -16,6 +16,7 @@ import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** When a statement has answered, the catalog has the logins that {@code pg_authid} has. The test is the catalog. */
+@Slow
 class LoginSyncTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -14,6 +14,7 @@ import io.spg99.compute.statement.StatementFigures;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -32,6 +33,7 @@ import org.postgresql.jdbc.PreferQueryMode;
 
 /** What a generation tells of what its clients do: their log, their statements. */
 @AlsoOnPostgres18
+@Slow
 class LookInsideTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The name, the locale and the owner's attributes that a writer gives its database. */
+@Slow
 class ManagedConfigurationTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -12,6 +12,7 @@ import com.typesafe.config.ConfigFactory;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server runs all tests. Its profile is smaller than L1, so that they reach the limit soon. */
 @AlsoOnPostgres18
+@Slow
 class MemoryLimitTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -22,6 +23,7 @@ import org.postgresql.PGConnection;
 
 /** A session that logs in with {@code spg99.read_only} changes nothing, whatever it runs. */
 @AlsoOnPostgres18
+@Slow
 class ReadOnlySessionTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create();

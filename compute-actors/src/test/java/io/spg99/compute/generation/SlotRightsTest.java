@@ -10,6 +10,7 @@ import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.function.Executable;
 
 /** What a server with logical replication allows and refuses by itself, without the Gateway's checks. */
 @AlsoOnPostgres18
+@Slow
 class SlotRightsTest {
 
     private static final ActorTestKit KIT =

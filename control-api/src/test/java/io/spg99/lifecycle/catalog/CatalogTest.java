@@ -34,6 +34,7 @@ import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.sql.Connection;
@@ -68,6 +69,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** The catalog on a real PostgreSQL 17. */
+@Slow
 class CatalogTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

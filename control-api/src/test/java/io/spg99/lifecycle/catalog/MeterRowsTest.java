@@ -18,6 +18,7 @@ import io.spg99.lifecycle.model.IdleTimeout;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Measurements, usage and plans on a real PostgreSQL 17. */
+@Slow
 class MeterRowsTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -24,6 +24,7 @@ import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
 import io.spg99.storage.wal.SafekeeperGroup;
+import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.sql.Connection;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Checks how often the Safekeeper groups use the catalog, and what they report of a failure. */
+@Slow
 class GroupCatalogTest {
 
     private static final SafekeeperGroup SECOND = new SafekeeperGroup(2);

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.PreparedView;
+import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The routes of branches, restores and retention. Each test has a tenant of its own, with the database "app". */
+@Slow
 class BranchesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

@@ -14,6 +14,7 @@ import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.BindException;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** The API over a socket, with a catalog on a real PostgreSQL and databases that only pretend. */
+@Slow
 class HttpApiTest {
 
     private static final SecureRandom RANDOM = new SecureRandom();

@@ -20,6 +20,7 @@ import io.spg99.lifecycle.operation.NewDatabase;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.settings.DatabaseSetting;
+import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.EnumSet;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * belong to the branch key, and have {@code sql_managed}. Any other name but "parent" is a reserved one, which a
  * creation, a rename and an undelete try to give to a database.
  */
+@Slow
 class OperationRulesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

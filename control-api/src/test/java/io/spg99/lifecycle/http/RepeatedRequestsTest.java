@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** Requests that come twice, or at the same time; and what is seen of them afterwards. */
+@Slow
 class RepeatedRequestsTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

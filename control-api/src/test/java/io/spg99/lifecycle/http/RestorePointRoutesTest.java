@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.http.TestApi.Answer;
+import io.spg99.testing.rules.Slow;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.TreeMap;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The requests about restore points that the API refuses by itself. */
+@Slow
 class RestorePointRoutesTest {
 
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.spg99.testing.rules.IdleActors;
+import io.spg99.testing.rules.Slow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** The lease of one database on one Gateway, asked for through the registry as sessions do. */
+@Slow
 class GatewayDatabaseTest {
 
     private static final Duration TTL = Duration.ofSeconds(9);

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Sessions whose server connection others use in between, and what cannot be put up again: stock PostgreSQL lives on and fails the
  * statement that needs it.
  */
+@Slow
 class CarriedStateTest extends TwoServerConnections {
 
     private Connection connect() throws SQLException {

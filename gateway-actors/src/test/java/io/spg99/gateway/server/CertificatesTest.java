@@ -9,6 +9,7 @@ import io.spg99.gateway.wire.Protocol;
 import io.spg99.storage.tls.IdentityKeys;
 import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.rules.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Certificates that are replaced while the Gateway runs, and TLS sessions that are resumed. */
 @ExtendWith(SharedPostgres.class)
+@Slow
 class CertificatesTest {
 
     @Test

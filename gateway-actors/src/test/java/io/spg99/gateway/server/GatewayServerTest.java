@@ -52,6 +52,7 @@ import org.postgresql.copy.CopyManager;
 
 /** The whole Gateway over real TLS, with PgJDBC and a real PostgreSQL. */
 @ExtendWith(SharedPostgres.class)
+@Slow
 class GatewayServerTest {
 
     private static TestPostgres postgres;
@@ -317,7 +318,6 @@ class GatewayServerTest {
     }
 
     @Test
-    @Slow
     void givenComing_whenNothingFollows_thenTheClientSeesNothingAndItsWordsGoNowhere() throws Exception {
         gateway = new GatewayFixture(postgres, "wake-timeout = 5s");
         asleepAndCountConnects();
@@ -612,7 +612,6 @@ class GatewayServerTest {
     }
 
     @Test
-    @Slow
     void givenCopyOf100MegabytesEachWay_whenRunning_thenMemoryStaysFlat() throws Exception {
         int rows = 100_000;
         long bytes = rows * 1000L;
@@ -640,7 +639,6 @@ class GatewayServerTest {
     }
 
     @Test
-    @Slow
     void givenBackendThatStopsReading_whenCopyingIn_thenTheClientWaitsAndTheGatewayDoesNotCollect() throws Exception {
         int rows = 100_000;
         long bytes = rows * 1000L;
@@ -675,7 +673,6 @@ class GatewayServerTest {
     }
 
     @Test
-    @Slow
     void givenSlowReaderOfALargeResult_whenReading_thenTheGatewayDoesNotCollectIt() throws Exception {
         try (Connection connection = gateway.connect()) {
             connection.setAutoCommit(false);

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -39,6 +40,7 @@ import org.postgresql.PGConnection;
 /** SQL can use the process ID that a client has got at its login. */
 @ExtendWith(SharedPostgres.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class LoginProcessIdTest {
 
     private static final String SLEEP = "SELECT pg_sleep(600)";

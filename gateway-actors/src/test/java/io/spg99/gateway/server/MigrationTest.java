@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import static io.spg99.gateway.server.GatewayFixture.execute;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * connection, which must get the same answers. A driver would hide the errors, so the tests send the messages
  * themselves.
  */
+@Slow
 class MigrationTest extends TwoServerConnections {
 
     private static final String ALL = "SELECT * FROM migrated";

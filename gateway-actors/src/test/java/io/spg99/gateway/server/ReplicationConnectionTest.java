@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseCommand;
 import io.spg99.gateway.lease.LeaseEvent;
+import io.spg99.testing.rules.Slow;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -26,6 +27,7 @@ import org.postgresql.replication.PGReplicationStream;
 
 /** Connections with {@code replication=database}, to a stock server that would accept every command. */
 @ExtendWith(SharedPostgres.class)
+@Slow
 class ReplicationConnectionTest {
 
     private GatewayFixture gateway;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.nio.file.Path;
 import java.sql.Connection;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The other tests also pass without the library, on the Gateway's slower path. This test reports when they do. */
 @ExtendWith(SharedPostgres.class)
 @AlsoOnPostgres18
+@Slow
 class SessionLibraryTest {
 
     @Test

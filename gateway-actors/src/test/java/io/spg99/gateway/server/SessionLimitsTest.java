@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.gateway.lease.LeaseEvent;
 import io.spg99.gateway.login.PoolMode;
+import io.spg99.testing.rules.Slow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Sessions that hold more than the Gateway keeps for them: they go on, and so does the client beside them. */
 @ExtendWith(SharedPostgres.class)
+@Slow
 class SessionLimitsTest {
 
     private static final String MEMORY = "spg99_session_memory_bytes";

@@ -9,6 +9,7 @@ import io.spg99.gateway.login.PoolMode;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.testing.rules.Rounds;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -26,6 +27,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Load curves, a sample a second; each test says which steps they cause, as the platform comes configured. */
+@Slow
 class AutoscalerTest {
 
     private static final AutoscalerSettings SETTINGS = AutoscalerSettings.from(ConfigFactory.load());

@@ -24,6 +24,7 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Slow;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deletions that keep the data, their undoing, and the setting {@code protected}. */
+@Slow
 class DeletionsTest {
 
     private static final ActorTestKit KIT = ActorTestKit.create(World.CONFIG);

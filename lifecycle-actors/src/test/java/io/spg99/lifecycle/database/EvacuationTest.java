@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.spg99.compute.capacity.CapacitySettings;
 import io.spg99.compute.capacity.MemoryLedger;
 import io.spg99.compute.generation.GenerationHost;
+import io.spg99.testing.rules.Slow;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Two nodes with real sharding, whose databases have no writer. */
+@Slow
 class EvacuationTest {
 
     private final TestNode first = new TestNode("first");

@@ -64,7 +64,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -239,7 +238,6 @@ class ClusterIT {
     /** Transactions that run end, and others wait for the next writer. */
     @Test
     @LongRunning
-    @Tag("share-4")
     @Order(1)
     void whenTheWritersNodeLeavesInOrder_thenAnotherGoesOnAndNoTransactionFails() throws Exception {
         Optional<PgbenchLedger> pgbench = startPgbench("bench", Duration.ofSeconds(20));
@@ -549,7 +547,6 @@ class ClusterIT {
     /** {@link ThreeMachinesIT} freezes and kills a writer's machine in every full run. */
     @Test
     @LongRunning
-    @Tag("share-4")
     @Order(6)
     void whenTheWritersMachineVanishes_thenAnotherGoesOnAndNothingIsLost() throws Exception {
         try (Ledger ledger = openLedger("lost", MachineCluster.GATEWAY + 1)) {
@@ -591,7 +588,6 @@ class ClusterIT {
     /** The first control node is not there when the others start again. */
     @Test
     @LongRunning
-    @Tag("share-4")
     @Order(8)
     void whenAllWereOffAndOneIsLost_thenTheOthersBeginAgainWithEverything() throws Exception {
         try (Ledger ledger = openLedger("off", MachineCluster.GATEWAY)) {
@@ -612,7 +608,6 @@ class ClusterIT {
     /** One after the other, as docs/operations/upgrades.md says. Each machine takes a Pageserver with it. */
     @Test
     @LongRunning
-    @Tag("share-5")
     @Order(9)
     void whenEachSafekeepersMachineIsReplacedByAnEmptyOne_thenAllSleepingDatabasesWakeWithWhatTheyHad()
             throws Exception {

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.parallel.Isolated;
  * {@code -Plong}, only one fault of each kind is caused. {@code -Dspg99.seed=N} selects other faults and another order.
  */
 @LongRunning
-@Tag("share-7")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Isolated
 class MachineFaultsIT {

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -85,7 +84,6 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
-    @Tag("share-12")
     @Order(4)
     void whenTheClusterIsUpgradedFromThePreviousRelease_thenNothingIsLost() throws Exception {
         Upgrade.backAndForth(cluster, InstalledTools.previousRelease(), "previous");
@@ -93,7 +91,6 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
-    @Tag("share-13")
     @OlderRelease
     @Order(4)
     void whenTheClusterIsUpgradedFromFormatSix_thenNothingIsLost() throws Exception {
@@ -102,7 +99,6 @@ class ThreeMachinesIT {
 
     @Test
     @LongRunning
-    @Tag("share-6")
     @OlderRelease
     @Order(5)
     void whenTheClusterIsUpgradedFromFormatThreeAndGetsASecondGroup_thenNothingIsLost() throws Exception {

@@ -32,7 +32,6 @@ import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
@@ -613,7 +612,6 @@ class ConsoleIT {
     /** Each page of a database stays open in turn: for two minutes with {@code -Plong}, and otherwise for 15 s. */
     @Test
     @LongRunning
-    @Tag("share-9")
     void givenTheConsoleOpenForMinutes_whenNobodyUsesTheDatabase_thenItSleepsAllTheTime() {
         login(api);
         wakeOnOpenPage();

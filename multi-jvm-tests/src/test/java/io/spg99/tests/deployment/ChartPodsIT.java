@@ -20,7 +20,6 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -124,7 +123,6 @@ class ChartPodsIT {
 
     @Test
     @LongRunning
-    @Tag("share-14")
     void helmAloneInstallsAndScalesAPlatform() throws IOException {
         writeValues(Rounds.all());
         cluster.deploy(HELM + WAIT);
@@ -164,7 +162,6 @@ class ChartPodsIT {
 
     @Test
     @LongRunning
-    @Tag("share-15")
     void anUpgradeRestartsOnePodAtATime(TestReporter progress) throws IOException {
         writeValues(Rounds.all());
         String dsn;
@@ -238,7 +235,6 @@ class ChartPodsIT {
 
     @Test
     @LongRunning
-    @Tag("share-11")
     void theJobRecoversAPlatformWhichThenRunsWithTwoGroups() throws IOException {
         writeValues(false);
         String dsn = losePlatform();

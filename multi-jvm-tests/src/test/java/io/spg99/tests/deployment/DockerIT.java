@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -206,7 +205,6 @@ class DockerIT {
 
     @ParameterizedTest
     @LongRunning
-    @Tag("share-16")
     @MethodSource("io.spg99.tests.deployment.ContainerCases#volumes")
     void aVolumeKeepsTheData(Volume volume) throws IOException {
         String project = project(volume);
@@ -218,7 +216,6 @@ class DockerIT {
     /** With the second path, release 0.3.0 has written to an anonymous volume, which Compose hands to the new container. */
     @Test
     @LongRunning
-    @Tag("share-16")
     @OlderRelease
     void theDataOfEarlierImagesOpens(TestReporter progress) throws IOException {
         assertDataOpens(Packages.imageOfFormatNine(), Packages.FORMAT_NINE, progress);

@@ -7,7 +7,6 @@ import io.spg99.tests.Limits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -31,7 +30,6 @@ class SystemdIT {
 
     @Test
     @LongRunning
-    @Tag("share-14")
     void threeMachinesInstallThePackage_andRestartInTurnWhenTwoGetItAgainAtOnce() throws IOException {
         try (Lab lab = Lab.open()) {
             lab.shareBucket();

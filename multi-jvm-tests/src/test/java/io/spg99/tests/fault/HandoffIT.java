@@ -32,7 +32,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -94,7 +93,6 @@ class HandoffIT {
     /** Transactions of seven statements each, as pgbench runs them; its history says which of them there were. */
     @Test
     @LongRunning
-    @Tag("share-9")
     void givenPgbenchAtWork_whenTheProfileChangesAgainAndAgain_thenItsHistoryHoldsWhatItCounts(Platform platform)
             throws Exception {
         assumeTrue(Program.succeeds("pgbench", "--version"), "pgbench is not installed");

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -76,7 +75,6 @@ class OtherNodeIT {
     /** In every full run, {@code ThreeMachinesIT} loses the machine of a writer. */
     @Test
     @LongRunning
-    @Tag("share-9")
     void givenClientsAtWorkOverAWriterOnTheOtherNode_whenEitherNodeIsLost_thenOneWriterServesAndNothingIsLost()
             throws Exception {
         TestDatabase database = platform.createDatabase();

@@ -32,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
@@ -100,7 +99,6 @@ class SlowPageserverIT {
 
     @Test
     @LongRunning
-    @Tag("share-17")
     void givenATenthOfACpu_thenSmallTransactionsAreSlowedWithinTwiceTheBound_butNotByAPageserverThatStandsStill()
             throws Exception {
         Path directory = DevProcess.temporaryDirectory();

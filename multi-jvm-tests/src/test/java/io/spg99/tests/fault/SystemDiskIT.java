@@ -24,13 +24,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /** The disk of the system database fills up. This needs a cluster of its own, so it is not in every build. */
 @LongRunning
-@Tag("share-8")
 @Isolated
 class SystemDiskIT {
 

@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -157,7 +156,6 @@ class WriterFaultsIT {
     /** Nobody notices that it hangs; but whoever stops it need not wait for it. */
     @Test
     @LongRunning
-    @Tag("share-9")
     void givenAFrozenWriter_whenTheDatabaseIsStopped_thenItIsEndedByForceAndNothingIsLost(Platform platform)
             throws Exception {
         TestDatabase database = platform.createDatabase();

@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Nothing grows with the wakes of a database without history, in a cluster that has a process for each role. */
 @Slow
 @LongRunning
-@Tag("share-19")
 @Isolated
 class ManyWakesIT {
 

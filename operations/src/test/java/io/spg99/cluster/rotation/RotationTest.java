@@ -18,6 +18,7 @@ import io.spg99.lifecycle.http.KeyRotation.Status;
 import io.spg99.lifecycle.http.KeyRotation.Wait;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotations on two control nodes and a Gateway. After every step, the platform must still work. */
+@Slow
 class RotationTest {
 
     @TempDir

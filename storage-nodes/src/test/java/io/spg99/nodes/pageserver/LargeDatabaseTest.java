@@ -27,7 +27,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -35,7 +34,6 @@ import org.junit.jupiter.api.Test;
  * Each block holds one row, so the table is loaded with little WAL, and an update of n rows changes n blocks.
  */
 @LongRunning
-@Tag("share-2")
 class LargeDatabaseTest {
 
     private static final int ROWS = Integer.getInteger("spg99.large.megabytes", Rounds.of(300, 8192)) * 128;

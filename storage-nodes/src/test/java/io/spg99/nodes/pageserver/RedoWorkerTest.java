@@ -56,7 +56,6 @@ import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
 
@@ -734,7 +733,6 @@ class RedoWorkerTest {
 
     @Test
     @LongRunning
-    @Tag("share-3")
     void givenARelationOfMoreThanAGigabyteAndThousandsOfSmallOnes_whenSnapshotsAreTaken_thenNothingIsLost()
             throws Exception {
         TestTimelines.Timeline timeline = timelines.timeline();

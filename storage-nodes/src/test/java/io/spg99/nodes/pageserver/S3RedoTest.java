@@ -22,13 +22,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redo and computes with object storage behind S3's protocol, by a server in a process of its own. */
 @LongRunning
-@Tag("share-1")
 class S3RedoTest {
 
     @TempDir

@@ -22,6 +22,7 @@ import io.spg99.storage.snapshot.SampleObjects;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The order of a copy, its delayed deletions and its refusals. {@code RecoveryIT} recovers a platform from one. */
+@Slow
 class CopyPassTest {
 
     private static final Duration DELAY = Duration.ofDays(7);

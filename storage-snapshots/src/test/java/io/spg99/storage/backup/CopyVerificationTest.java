@@ -15,6 +15,7 @@ import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.storage.wal.WalHistory;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a pass verifies, mends and skips. {@code BackupCopyIT} recovers a platform from a mended copy. */
+@Slow
 class CopyVerificationTest {
 
     private static final Duration WEEK = Duration.ofDays(7);

@@ -17,6 +17,7 @@ import io.spg99.storage.postgres.NativeLibrary;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.TestServers;
+import io.spg99.testing.rules.Slow;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -50,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** The library and the agent by themselves: processes that do single file calls, over a source that can be held and can fail. */
+@Slow
 class ReadThroughTest {
 
     private static final int BLOCK = RelationFile.BLOCK;

@@ -13,6 +13,7 @@ import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.rules.Rounds;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots with patches. The limits are small, so that a few hundred blocks meet run tables and compaction. */
+@Slow
 class PatchedSnapshotTest {
 
     private static final SnapshotLimits LIMITS = new SnapshotLimits(64, 300, 4, 20);

@@ -14,6 +14,7 @@ import io.spg99.storage.readthrough.BlockRange;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Snapshots of directories that look like PostgreSQL's, without PostgreSQL. */
+@Slow
 class SnapshotBuilderTest {
 
     private static final TimelineBase BASE =

@@ -9,6 +9,7 @@ import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Seed;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.lang.management.ManagementFactory;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Counts what a generated database of 1 TB costs, of whose blocks 5 % were updated at random. */
+@Slow
 class TerabyteTest {
 
     private static final TimelineBase BASE =

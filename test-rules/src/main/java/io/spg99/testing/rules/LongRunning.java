@@ -6,10 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/**
- * The test runs with {@code -Plong}, and in those CI runs that select its share. It must also have the tag of that
- * share, such as {@code @Tag("share-3")}. CONTRIBUTING.md explains the shares.
- */
+/** The test runs only in {@code .ci/release} and with {@code -Prelease} or {@code -Plong}. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("long")

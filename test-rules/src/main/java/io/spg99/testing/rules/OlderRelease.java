@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The test runs a release before the previous one. CI builds those releases only if it has chosen such a test. */
+/** The test runs a release before the previous one. Of the scripts in {@code .ci}, only {@code release} runs it. */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.SOURCE)
 public @interface OlderRelease {}

@@ -6,7 +6,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** The test runs with {@code -Pall} and {@code -Plong}, but not in a plain {@code mvn verify}. */
+/** The test runs with {@code -Pall}, {@code -Prelease} and {@code -Plong}, but not in a plain {@code mvn verify}. */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Tag("slow")

@@ -65,7 +65,7 @@ final class Change {
             return true;
         }
         if (test.isIntegrationTest()) {
-            return files.stream().filter(file -> !file.isTestSource()).anyMatch(project.subjectOf(test)::includes);
+            return filesTestedBy(test) > 0;
         }
         String ownPackage = test.file().moduleAndPackage();
         return !Collections.disjoint(test.words(), names)
@@ -74,11 +74,11 @@ final class Change {
                                 !file.isTestSource() && file.moduleAndPackage().equals(ownPackage));
     }
 
-    /** Neither script runs a long test because of a change, so both name them. */
-    String describeLongTests() {
-        return "Touched, with long tests that need -Plong: "
-                + TestSource.names(project.sources().stream()
-                        .filter(test -> test.methods().stream().anyMatch(TestMethod::isLong) && touches(test)));
+    long filesTestedBy(TestSource integrationTest) {
+        return files.stream()
+                .filter(file -> !file.isTestSource())
+                .filter(project.subjectOf(integrationTest)::includes)
+                .count();
     }
 
     boolean editsFileNamed(String name) {

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,15 +16,10 @@ import java.util.stream.Stream;
  *
  * @param classNames those of all Java files
  * @param subjects by the name of the integration class
- * @param budgets CPU seconds by the name of the class
  * @param promised the tests that the guarantees and the security page name, as {@link TestMethod#matches} takes them
  */
 record Project(
-        List<String> classNames,
-        List<TestSource> sources,
-        Map<String, Subject> subjects,
-        Map<String, Integer> budgets,
-        List<String> promised) {
+        List<String> classNames, List<TestSource> sources, Map<String, Subject> subjects, List<String> promised) {
 
     static final String GUARANTEES = "docs/operations/guarantees-and-limits.md";
     static final Pattern NAMED_TEST = Pattern.compile("`([A-Z]\\w*(?:Test|IT)(?:#[\\w*]+)?)`");
@@ -33,11 +27,6 @@ record Project(
     private static final List<String> PAGES_WITH_PROMISES = List.of(GUARANTEES, "docs/operations/security.md");
 
     private static final List<String> HIDDEN_SOURCES = List.of(".ci", ".mvn");
-
-    /** For a class that has not been measured yet. */
-    private static final int UNIT_TEST_SECONDS = 2;
-
-    private static final int INTEGRATION_TEST_SECONDS = 30;
 
     static Project read(Path root) throws IOException {
         List<ProjectFile> files = files(root);
@@ -61,8 +50,6 @@ record Project(
                 rows(root.resolve(".ci/subjects"))
                         .map(Subject::parse)
                         .collect(Collectors.toUnmodifiableMap(Subject::className, subject -> subject)),
-                rows(root.resolve(".ci/budgets"))
-                        .collect(Collectors.toUnmodifiableMap(List::getFirst, row -> Integer.valueOf(row.get(1)))),
                 List.copyOf(promised));
     }
 
@@ -95,6 +82,13 @@ record Project(
                 .map(line -> List.of(line.strip().split("\\s+", -1)));
     }
 
+    /** Returns the test classes, without their fixtures. */
+    List<TestSource> tests() {
+        return sources.stream()
+                .filter(source -> source.isUnitTest() || source.isIntegrationTest())
+                .toList();
+    }
+
     List<TestSource> integrationTests() {
         return sources.stream().filter(TestSource::isIntegrationTest).toList();
     }
@@ -103,44 +97,9 @@ record Project(
         return sources.stream().flatMap(source -> source.methods().stream()).toList();
     }
 
-    /** Returns the numbers of all shares of the long tests, in ascending order. */
-    List<Integer> shares() {
-        return methods().stream()
-                .flatMap(method -> method.shares().stream())
-                .distinct()
-                .sorted()
-                .toList();
-    }
-
+    /** A class needs no row. Only a change of itself or of its fixtures then touches it. */
     Subject subjectOf(TestSource integrationTest) {
-        Subject subject = subjects.get(integrationTest.name());
-        if (subject == null) {
-            throw new IllegalArgumentException(integrationTest + " needs a row in .ci/subjects.");
-        }
-        return subject;
-    }
-
-    int budgetOf(TestSource test) {
-        return budgets.getOrDefault(
-                test.name(), test.isIntegrationTest() ? INTEGRATION_TEST_SECONDS : UNIT_TEST_SECONDS);
-    }
-
-    int budgetOf(List<TestSource> tests) {
-        return tests.stream().mapToInt(this::budgetOf).sum();
-    }
-
-    /** Takes the classes in their order, and passes over each one with which their budgets would exceed the limit. */
-    static List<TestSource> fitting(List<TestSource> tests, ToIntFunction<TestSource> budget, long seconds) {
-        List<TestSource> fitting = new ArrayList<>();
-        long left = seconds;
-        for (TestSource test : tests) {
-            int needed = budget.applyAsInt(test);
-            if (needed <= left) {
-                fitting.add(test);
-                left -= needed;
-            }
-        }
-        return List.copyOf(fitting);
+        return subjects.getOrDefault(integrationTest.name(), new Subject(integrationTest.name(), List.of()));
     }
 
     boolean isPromised(TestMethod method) {

@@ -31,9 +31,4 @@ record ProjectFile(String path) {
                         || path.startsWith("test-support/")
                         || path.contains("/src/main/java/io/spg99/tests/"));
     }
-
-    /** Returns the class in the form of Maven's {@code -Dtest}, with its package, because some names exist twice. */
-    String testPattern() {
-        return path.replaceFirst(".*/src/test/java/(.*)\\.java", "$1");
-    }
 }

@@ -1,18 +1,15 @@
 package io.spg99.testing.selection;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
-/** The tests of {@code .ci/quick}: those nearest to a change, and among them the cheapest, until the time is used up. */
+/** The tests of {@code .ci/quick}: those that a change touches. */
 final class QuickRun {
 
-    // These limits are sums of budgets. With the build, they take about 15 minutes on two cores.
-    static final int UNIT_SECONDS = 300;
-    static final int TOTAL_SECONDS = 660;
-    static final int REPEATED_SECONDS = 40;
+    /** A change of a common fixture touches nearly all slow integration classes, which take hours together. */
+    static final int SLOW_INTEGRATION_CLASSES = 4;
 
     /** These check the layers, the signatures, the manual, the metrics and the rules for tests, which any change can break. */
     static final Set<String> WHOLE_PROJECT = Set.of(
@@ -26,85 +23,64 @@ final class QuickRun {
 
     private final Project project;
     private final Change change;
-    private final List<TestSource> wanted;
-    private final List<TestSource> chosen = new ArrayList<>();
-    private final List<TestSource> repeated;
+    private final List<TestSource> touched;
+    private final List<TestSource> leftOut;
 
     QuickRun(Project project, Change change) {
         this.project = project;
         this.change = change;
-        this.wanted = project.sources().stream()
-                .filter(this::isWanted)
-                .sorted(Comparator.comparing((TestSource test) -> !WHOLE_PROJECT.contains(test.name()))
-                        .thenComparing(test -> !change.edits(test))
-                        .thenComparing(test -> !change.touches(test))
-                        .thenComparingInt(project::budgetOf))
+        this.touched = project.tests().stream().filter(this::isTouched).toList();
+        this.leftOut = touched.stream()
+                .filter(test -> test.isIntegrationTest() && !test.has(TestMethod::isQuick))
+                .sorted(Comparator.comparing((TestSource test) -> !change.edits(test))
+                        .thenComparingLong(test -> -change.filesTestedBy(test)))
+                .skip(SLOW_INTEGRATION_CLASSES)
                 .toList();
-        chosen.addAll(fitting(TestSource::isUnitTest, UNIT_SECONDS));
-        chosen.addAll(fitting(TestSource::isIntegrationTest, TOTAL_SECONDS - project.budgetOf(chosen)));
-        chosen.addAll(fitting(test -> !chosen.contains(test), TOTAL_SECONDS - project.budgetOf(chosen)));
-        this.repeated = fitting(test -> change.edits(test) && chosen.contains(test), REPEATED_SECONDS);
     }
 
-    private boolean isWanted(TestSource test) {
-        if (!test.isUnitTest()) {
-            return test.isIntegrationTest() && change.touches(test);
+    private boolean isTouched(TestSource test) {
+        if (test.isIntegrationTest()) {
+            return change.touches(test) && test.has(method -> !method.isForReleaseOnly());
         }
-        return WHOLE_PROJECT.contains(test.name())
-                || change.touches(test)
-                || change.editsBuild()
-                || change.editsAny(test.file().module() + "/");
+        return !test.isLong()
+                && (WHOLE_PROJECT.contains(test.name())
+                        || change.touches(test)
+                        || change.editsBuild()
+                        || change.editsAny(test.file().module() + "/"));
     }
 
-    private List<TestSource> fitting(Predicate<TestSource> kind, int seconds) {
-        return Project.fitting(
-                wanted.stream().filter(kind).filter(test -> !test.isLong()).toList(), project::budgetOf, seconds);
+    MavenCall chosen() {
+        return call(touched.stream().filter(test -> !leftOut.contains(test)).toList());
     }
 
-    List<TestSource> chosen() {
-        return List.copyOf(chosen);
+    /** Returns the changed classes that are not slow. */
+    MavenCall repeated() {
+        return call(touched.stream()
+                .filter(test -> change.edits(test) && test.has(TestMethod::isQuick))
+                .toList());
     }
 
-    List<TestSource> repeated() {
-        return List.copyOf(repeated);
-    }
-
-    boolean needsOlderReleases() {
-        return chosen.stream()
-                .flatMap(test -> test.methods().stream())
-                .anyMatch(method -> !method.isLong() && method.needsOlderReleases());
-    }
-
-    /** Returns the options with which Maven runs only these tests. */
-    List<String> mavenOptions(List<TestSource> tests) {
-        List<String> options = BuildOptions.of(project, change, name -> false);
-        options.add(BuildOptions.tests("test", patterns(tests, TestSource::isUnitTest)));
-        options.add(BuildOptions.tests("it.test", patterns(tests, TestSource::isIntegrationTest)));
-        return options;
-    }
-
-    private static List<String> patterns(List<TestSource> tests, Predicate<TestSource> kind) {
-        return tests.stream()
-                .filter(kind)
-                .map(test -> test.file().testPattern())
-                .toList();
+    private MavenCall call(List<TestSource> tests) {
+        MavenCall call = MavenCall.of(tests, method -> !method.isForReleaseOnly());
+        if (change.editsBuild()) {
+            return call;
+        }
+        return call.with(List.of(project.classNames().stream()
+                .filter(name -> !change.editsFileNamed(name))
+                .collect(Collectors.joining("|", "-Derror-prone.files=-XepExcludedPaths:.*/(", ")[.]java"))));
     }
 
     List<String> description() {
+        List<TestSource> chosen = chosen().classes();
         return List.of(
                 "Unit test classes: "
                         + chosen.stream().filter(TestSource::isUnitTest).count(),
-                "Integration tests: " + names(test -> test.isIntegrationTest() && chosen.contains(test)),
-                "Repeated beside a busy loop: " + names(repeated::contains),
-                "Changed, but too slow to repeat: "
-                        + names(test -> change.edits(test) && chosen.contains(test) && !repeated.contains(test)),
-                "Left out for lack of time, although they are near the change: "
-                        + names(test -> !chosen.contains(test) && !test.isLong()),
-                change.describeLongTests(),
-                "All other classes are left out, because the change is not near them.");
-    }
-
-    private String names(Predicate<TestSource> kind) {
-        return TestSource.names(wanted.stream().filter(kind));
+                "Integration classes: " + TestSource.names(chosen.stream().filter(TestSource::isIntegrationTest)),
+                "Repeated beside a busy loop: " + TestSource.names(repeated().classes().stream()),
+                "These touched classes exceed the limit of %d, so run those that matter yourself: %s"
+                        .formatted(SLOW_INTEGRATION_CLASSES, TestSource.names(leftOut.stream())),
+                "These touched classes have tests that only .ci/release runs: "
+                        + TestSource.names(project.tests().stream()
+                                .filter(test -> test.has(TestMethod::isForReleaseOnly) && change.touches(test))));
     }
 }

@@ -16,7 +16,6 @@ record TestMethod(String className, String name, List<String> annotations) {
     private static final Pattern METHOD = Pattern.compile(" +(?:void|\\w+<Dynamic\\w+>) (\\w+)\\(.*");
     private static final Pattern MAKES_A_TEST =
             Pattern.compile("@(?:Test|TestFactory|ParameterizedTest|RepeatedTest|Property|Example)\\b.*");
-    private static final Pattern SHARE = Pattern.compile("@Tag\\(\"share-([1-9][0-9]*)\"\\)");
 
     /** The formatter puts each annotation of a class or a method on a line of its own. */
     static List<TestMethod> parse(List<String> lines) {
@@ -44,25 +43,22 @@ record TestMethod(String className, String name, List<String> annotations) {
         return tests;
     }
 
+    boolean isMarked(String annotation) {
+        return annotations.contains(annotation);
+    }
+
     boolean isLong() {
-        return annotations.contains("@LongRunning");
+        return isMarked("@LongRunning");
     }
 
     /** Whether a plain {@code mvn verify} runs this test. */
     boolean isQuick() {
-        return !isLong() && !annotations.contains("@Slow");
+        return !isLong() && !isMarked("@Slow");
     }
 
-    boolean needsOlderReleases() {
-        return annotations.contains("@OlderRelease");
-    }
-
-    List<Integer> shares() {
-        return annotations.stream()
-                .map(SHARE::matcher)
-                .filter(Matcher::matches)
-                .map(share -> Integer.valueOf(share.group(1)))
-                .toList();
+    /** Whether {@code .ci/run} and {@code .ci/quick} never run this test. */
+    boolean isForReleaseOnly() {
+        return isLong() || isMarked("@OlderRelease");
     }
 
     /** @param selector a class, or a class and a method after {@code #}, in which {@code *} is a wildcard */

@@ -2,6 +2,7 @@ package io.spg99.testing.selection;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -35,6 +36,30 @@ record TestSource(ProjectFile file, List<TestMethod> methods, Set<String> words)
         return file.name();
     }
 
+    String qualifiedName() {
+        return pattern().replace('/', '.');
+    }
+
+    /** Returns the class in the form of Maven's {@code -Dtest}, with its package, because some names exist twice. */
+    String pattern() {
+        return file.path().replaceFirst(".*/src/test/java/(.*)\\.java", "$1");
+    }
+
+    /** Returns the pattern for only these methods. */
+    String pattern(Predicate<TestMethod> chosen) {
+        if (methods.stream().allMatch(chosen)) {
+            return pattern();
+        }
+        return methods.stream()
+                .filter(chosen)
+                .map(TestMethod::name)
+                .collect(Collectors.joining("+", pattern() + "#", ""));
+    }
+
+    boolean has(Predicate<TestMethod> kind) {
+        return methods.stream().anyMatch(kind);
+    }
+
     boolean isIntegrationTest() {
         return name().endsWith("IT");
     }
@@ -43,7 +68,7 @@ record TestSource(ProjectFile file, List<TestMethod> methods, Set<String> words)
         return name().endsWith("Test");
     }
 
-    /** Whether only {@code -Plong} or a share runs this class. */
+    /** Whether {@code -Pall} runs no test of this class. */
     boolean isLong() {
         return !methods.isEmpty() && methods.stream().allMatch(TestMethod::isLong);
     }

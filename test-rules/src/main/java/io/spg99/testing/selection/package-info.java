@@ -1,6 +1,6 @@
 /**
- * Chooses the tests of {@code .ci/run} and {@code .ci/quick}. Those scripts compile this package before Maven runs, so
- * its classes use only the JDK.
+ * Chooses the tests of the scripts in {@code .ci}, and keeps the record of {@code .ci/release}. Those scripts compile this
+ * package before Maven runs, so its classes use only the JDK.
  */
 @NullMarked
 package io.spg99.testing.selection;

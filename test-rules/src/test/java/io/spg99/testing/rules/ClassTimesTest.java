@@ -9,23 +9,15 @@ import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ClassTimesTest {
 
-    private static final String HEADING = "    wall      CPU   budget";
+    private static final String HEADING = "    wall      CPU";
 
     @TempDir
     Path root;
-
-    @BeforeEach
-    void writeBudgets() throws IOException {
-        Files.writeString(
-                Files.createDirectory(root.resolve(".ci")).resolve("budgets"),
-                "# A comment\nAbsentIT 70\nClusterIT 900\nOtherTest 4\nSlowTest 30\n");
-    }
 
     private void writeTimes() throws IOException {
         Files.writeString(Files.createDirectory(root.resolve("target")).resolve("test-times.txt"), """
@@ -38,36 +30,25 @@ class ClassTimesTest {
     }
 
     @Test
-    void givenReportsOfSeveralModules_whenTheBuildEnds_thenEachClassStandsBesideItsBudget() throws Exception {
+    void givenReportsOfSeveralModules_whenTheBuildEnds_thenEachClassHasItsTimes() throws Exception {
         writeTimes();
 
         assertEquals(
                 List.of(
                         HEADING,
-                        "     0 s      0 s      0 s  QuickTest (no budget)",
-                        "     9 s      3 s      4 s  OtherTest",
-                        "    61 s     41 s     30 s  SlowTest",
-                        "  1204 s   1900 s    900 s  ClusterIT (far over its budget)",
-                        "  1275 s   1944 s    934 s  all 4 classes"),
+                        "     0 s      0 s  QuickTest",
+                        "     9 s      3 s  OtherTest",
+                        "    61 s     41 s  SlowTest",
+                        "  1204 s   1900 s  ClusterIT",
+                        "  1275 s   1944 s  all 4 classes"),
                 ReportScript.run("report-times.sh", root.toString()));
     }
 
     @Test
     void givenABuildThatFailedBeforeItsTests_whenItEnds_thenTheListIsEmpty() throws Exception {
         assertEquals(
-                List.of(HEADING, "     0 s      0 s      0 s  all 0 classes"),
+                List.of(HEADING, "     0 s      0 s  all 0 classes"),
                 ReportScript.run("report-times.sh", root.toString()));
-    }
-
-    @Test
-    void givenARunOfSomeClasses_whenTheBudgetsAreWritten_thenTheOtherClassesKeepTheirs() throws Exception {
-        writeTimes();
-
-        ReportScript.run("report-times.sh", root.toString(), "--write");
-
-        assertEquals(
-                List.of("# A comment", "AbsentIT 70", "ClusterIT 1901", "OtherTest 4", "QuickTest 1", "SlowTest 42"),
-                Files.readAllLines(root.resolve(".ci/budgets")));
     }
 
     @Test

@@ -73,6 +73,28 @@ class FaultReportTest {
         assertEquals(List.of("Maven did not finish all modules."), faults(lastLine));
     }
 
+    @Test
+    void givenAFailedIntegrationTest_thenTheWarningsOfItsTimeArePrinted() throws Exception {
+        Files.writeString(
+                Files.createDirectory(root.resolve("target")).resolve("test-events.tsv"),
+                "failed\tapp.WakesIT\t2030-01-01T10:00:05.5Z\t2030-01-01T10:00:09Z\tWakesIT#wakes: it did not\n");
+        Files.writeString(
+                Files.createDirectories(root.resolve("multi-jvm-tests/target/nodes/one"))
+                        .resolve("db1.log"),
+                """
+                2030-01-01T10:00:04.999Z WARN  [Boot] before
+                2030-01-01T10:00:06.000Z INFO  [Boot] no WARN at all
+                2030-01-01T10:00:09.100Z ERROR [Boot] no quorum
+                2030-01-01T10:00:10.000Z WARN  [Boot] after
+                """);
+
+        assertEquals(
+                List.of(
+                        "The nodes logged this during WakesIT#wakes:",
+                        "2030-01-01T10:00:09.100Z ERROR [Boot] no quorum (one/db1.log)"),
+                ReportScript.run("report-node-logs.sh", root.toString()));
+    }
+
     private void writeReport(String counts) throws Exception {
         Files.writeString(
                 Files.createDirectories(root.resolve("module/target/failsafe-reports"))

@@ -17,6 +17,7 @@ import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.RunningPostgres;
 import io.spg99.testing.TestServers;
 import io.spg99.testing.rules.AlsoOnPostgres18;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The library in a real server, and the decoding of the WAL that this server writes. */
 @AlsoOnPostgres18
+@Slow
 class NotableLibraryTest {
 
     private static final int SEGMENT_SIZE = 1 << 20;

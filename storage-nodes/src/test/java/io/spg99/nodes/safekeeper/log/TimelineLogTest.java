@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.Programs;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rules W1, W2, W3 and W7 on one Safekeeper, over a disk that can lose, tear and refuse what is written. */
+@Slow
 class TimelineLogTest {
 
     private static final int CHECKPOINT = WalRecordWalker.XLOG_CHECKPOINT_ONLINE;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Slow;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.EnumSet;
@@ -13,6 +14,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /** The walker over generated WAL; over PostgreSQL's own it is tested with everything else in {@code WalChainTest}. */
+@Slow
 class WalRecordWalkerTest {
 
     private static WalRecordWalker walker(FakeWal wal) {

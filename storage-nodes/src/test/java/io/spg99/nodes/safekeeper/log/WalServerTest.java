@@ -27,6 +27,7 @@ import io.spg99.storage.tls.TlsIdentity;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
 import io.spg99.testing.TestCa;
+import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Who may read how much (W4), and what a server does with nonsense. */
+@Slow
 class WalServerTest {
 
     private static final long OWNER = 7;

@@ -33,22 +33,27 @@ class ChartPodsIT {
 
     private static final String HELM =
             "helm upgrade --install spg99 /share/spg99/kubernetes/spg99 --values /share/values.yaml";
-    private static final String WAIT = " --wait --timeout " + Rounds.of(6, 20) + "m";
+    private static final String WAIT = " --wait --timeout " + Kubernetes.ROLLOUT_LIMIT.toMinutes() + "m";
     private static final String TWO_GROUPS = " --set 'safekeeper.groups={1,2}'";
     private static final String PATIENT =
             "pekko.cluster { seed-node-timeout = 10s, retry-unsuccessful-join-after = 10s,"
                     + " failure-detector { acceptable-heartbeat-pause = 30s, expected-response-after = 30s } }";
     private static final int GATEWAYS = Rounds.of(1, 2);
 
+    /** The pods of the test that restarts them all. */
+    private static final int PODS = Rounds.of(9, 12);
+
     /** AES is slow without the second compiler. */
     private static final String CIPHERS = "TLS_CHACHA20_POLY1305_SHA256,TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256";
 
+    private TestReporter progress;
     private Lab lab;
     private Kubernetes cluster;
     private Machine operator;
 
     @BeforeEach
-    void startCluster(TestReporter progress) throws IOException {
+    void startCluster(TestReporter reporter) throws IOException {
+        progress = reporter;
         lab = Lab.open();
         progress.publishEntry("The image is built: " + Packages.image());
         cluster = Kubernetes.start(lab);
@@ -65,7 +70,7 @@ class ChartPodsIT {
     }
 
     /** All kubelets share this machine's processors, so the pods request little, and Java compiles less. */
-    private void writeValues(boolean full) throws IOException {
+    private void writeValues(boolean full, int controls) throws IOException {
         String small = "resources: {requests: {cpu: 100m, memory: 1Gi}}";
         Files.writeString(lab.shared("values.yaml"), """
                 objectStorage: {bucket: spg99, endpoint: "http://10.0.0.1:9000", existingSecret: spg99-object-storage}
@@ -74,12 +79,20 @@ class ChartPodsIT {
                 extraEnv: [{name: AWS_EC2_METADATA_DISABLED, value: "true"}]
                 settings: "%2$s"
                 safekeeper: {%1$s}
-                control: {%3$s}
+                control: {%1$s, replicas: %5$d}
                 compute: {%3$s}
                 gateway: {%3$s}
                 pageserver: {%3$s}
                 """.formatted(
-                        small, full ? "" : PATIENT, full ? small : small + ", replicas: 1", CIPHERS));
+                        small, full ? "" : PATIENT, full ? small : small + ", replicas: 1", CIPHERS, controls));
+    }
+
+    /** A test has several rollouts, which together take longer than a test may go without progress. */
+    private String deploy(String script) throws IOException {
+        progress.publishEntry("A rollout begins.");
+        String output = cluster.deploy(script);
+        progress.publishEntry("The rollout has ended.");
+        return output;
     }
 
     private String createDatabase() throws IOException {
@@ -124,8 +137,8 @@ class ChartPodsIT {
     @Test
     @LongRunning
     void helmAloneInstallsAndScalesAPlatform() throws IOException {
-        writeValues(Rounds.all());
-        cluster.deploy(HELM + WAIT);
+        writeValues(Rounds.all(), Rounds.of(1, 3));
+        deploy(HELM + WAIT);
         String dsn = createDatabase();
         assertEquals("1", query("db", dsn, "SELECT 1"));
         assertEquals(
@@ -135,7 +148,7 @@ class ChartPodsIT {
 
         GatewayLedger ledger = startLedger(dsn);
         int computes = Rounds.of(1, 2);
-        cluster.deploy(HELM + WAIT + " --set compute.replicas=" + (computes + 1));
+        deploy(HELM + WAIT + " --set compute.replicas=" + (computes + 1));
         assertEachPodIsANodeInItsZone();
         if (Rounds.all()) {
             assertARemovedPodJoinsAgain(computes);
@@ -146,15 +159,15 @@ class ChartPodsIT {
 
     private void assertARemovedPodJoinsAgain(int index) throws IOException {
         cluster.spg99("nodes drain spg99-compute-" + index);
-        cluster.deploy(HELM + WAIT + "; kubectl wait --for delete --timeout 6m pod/spg99-compute-" + index);
+        deploy(HELM + WAIT + "; kubectl wait --for delete --timeout 6m pod/spg99-compute-" + index);
         operator.await("kubectl exec spg99-control-0 -- spg99 nodes remove --yes spg99-compute-" + index);
         operator.await("kubectl get configmap spg99-ca --output 'jsonpath={.data.revoked}' | grep .");
-        cluster.deploy(HELM + WAIT + " --set compute.replicas=" + (index + 1));
+        deploy(HELM + WAIT + " --set compute.replicas=" + (index + 1));
         assertEachPodIsANodeInItsZone();
     }
 
     private void assertAnEmptyFirstControlPodJoins() throws IOException {
-        cluster.deploy("kubectl delete --wait=false pvc/data-spg99-control-0; kubectl delete pod/spg99-control-0");
+        deploy("kubectl delete --wait=false pvc/data-spg99-control-0; kubectl delete pod/spg99-control-0");
         operator.await("kubectl wait --for condition=Ready --timeout 0 pod/spg99-control-0");
         assertEquals("spg99-control-0 has joined.", operator.run("kubectl logs spg99-control-0 -c join --tail 1"));
         assertTrue(cluster.spg99("db list").contains("shop"));
@@ -162,14 +175,15 @@ class ChartPodsIT {
 
     @Test
     @LongRunning
-    void anUpgradeRestartsOnePodAtATime(TestReporter progress) throws IOException {
-        writeValues(Rounds.all());
+    void anUpgradeRestartsOnePodAtATime() throws IOException {
+        // A single control pod would form a new cluster when it restarts, and the other pods would not wait for it.
+        writeValues(Rounds.all(), 3);
         String dsn;
         if (Rounds.all()) {
             progress.publishEntry("The previous image is built: " + Packages.previousImage());
             dsn = installPreviousRelease();
             GatewayLedger ledger = startLedger(dsn);
-            cluster.deploy(HELM + WAIT);
+            deploy(HELM + WAIT);
             ledger.finish("upgrade from the previous release");
             assertEquals(
                     "spg99:" + Packages.version(),
@@ -177,15 +191,15 @@ class ChartPodsIT {
                             "kubectl get pods --output 'jsonpath={..spec.containers[0].image}' | tr ' ' '\\n' | sort -u"));
         } else {
             // No other test has one-time tokens.
-            cluster.deploy(HELM + " --set join.automatic=false");
-            createTokens(7);
+            deploy(HELM + " --set join.automatic=false");
+            createTokens();
             dsn = createDatabase();
         }
 
         GatewayLedger ledger = startLedger(dsn);
         Command watch = operator.start(
                 "kubectl get pods --watch --output 'jsonpath={.metadata.name} {.status.containerStatuses[0].state}{\"\\n\"}'");
-        cluster.deploy(HELM
+        deploy(HELM
                 + WAIT
                 + " --set-string 'settings=%s'"
                         .formatted((Rounds.all() ? "" : PATIENT.replace(",", "\\,") + "\n")
@@ -193,25 +207,25 @@ class ChartPodsIT {
         if (Rounds.all()) {
             JsonNode report = ledger.finishUndisturbed("a changed setting");
             assertTrue(report.required("longest_time_without_api_s").asDouble() < 10, report::toString);
-            assertOnePodAtATimeWasDown(watch.outputSoFar());
         } else {
+            // The only compute pod has no successor for its writer, so clients see errors.
             ledger.finish("a changed setting");
         }
+        assertOnePodAtATimeWasDown(watch.outputSoFar());
         assertEachPodIsANodeInItsZone();
     }
 
     private String installPreviousRelease() throws IOException {
         cluster.load(Packages.previousImage(), "previous");
         lab.share(Packages.previousSources().resolve("distribution"), "previous");
-        cluster.deploy(
-                HELM.replace("/share/spg99/", "/share/previous/") + WAIT + " --set image.tag=" + Packages.PREVIOUS);
+        deploy(HELM.replace("/share/spg99/", "/share/previous/") + WAIT + " --set image.tag=" + Packages.PREVIOUS);
         return createDatabase();
     }
 
-    private void createTokens(int pods) throws IOException {
+    private void createTokens() throws IOException {
         operator.await("test $(kubectl get pods --output name | wc -l) = %d; kubectl exec spg99-control-0 -- id"
-                .formatted(pods));
-        cluster.deploy(
+                .formatted(PODS));
+        deploy(
                 "sh /share/spg99/kubernetes/create-tokens.sh; kubectl wait --for condition=Ready --timeout 10m pods --all");
         assertEquals("All pods have joined.", operator.run("sh /share/spg99/kubernetes/create-tokens.sh"));
     }
@@ -230,29 +244,29 @@ class ChartPodsIT {
             }
             assertTrue(down.size() <= 1, () -> down + " were down together:\n" + changes);
         }
-        assertEquals(12, restarted.size(), changes);
+        assertEquals(PODS, restarted.size(), changes);
     }
 
     @Test
     @LongRunning
     void theJobRecoversAPlatformWhichThenRunsWithTwoGroups() throws IOException {
-        writeValues(false);
+        writeValues(false, 1);
         String dsn = losePlatform();
         if (Rounds.all()) {
-            cluster.deploy(HELM);
+            deploy(HELM);
             operator.await(
                     "kubectl logs spg99-compute-0 | grep 'already has another platform'", Kubernetes.ROLLOUT_LIMIT);
-            cluster.deploy("helm uninstall spg99; kubectl delete pods --all --grace-period 1");
+            deploy("helm uninstall spg99; kubectl delete pods --all --grace-period 1");
         }
         cluster.enterNamespace("recovered");
-        String report = cluster.deploy(
-                "kubectl create secret generic spg99-keys --from-file=platform.keys --from-file=passphrase\n"
+        String report =
+                deploy("kubectl create secret generic spg99-keys --from-file=platform.keys --from-file=passphrase\n"
                         + HELM + TWO_GROUPS + WAIT
                         + " --wait-for-jobs --set recovery.mode=recover,recovery.existingSecret=spg99-keys\n"
                         + "kubectl logs --selector app.kubernetes.io/name=spg99-recovery --tail -1");
         assertTrue(report.contains("The platform is recovered"), report);
 
-        cluster.deploy(HELM + TWO_GROUPS + WAIT);
+        deploy(HELM + TWO_GROUPS + WAIT);
         assertEquals("500500", query("recovered", dsn, "SELECT sum(id) FROM item"));
         assertEachPodIsANodeInItsZone();
         operator.await(

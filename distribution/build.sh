@@ -18,6 +18,8 @@ for architecture in amd64 arm64v8; do
         echo "packages: without SPG99's own libraries for PostgreSQL on $architecture, as there was no compiler for it"
 done
 
+find "$home"/*/target/classes -path '*/classes/native/*' -name '*.so' -exec sh "$here/check-glibc.sh" {} +
+
 debian_architecture=all
 if [ "$kind" = full ]; then
     sh "$here/postgres.sh" "$here/target/postgres" 17

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -78,7 +79,7 @@ _PG_init(void)
 
     if (file < 0)
         return;
-    if (fstat(file, &status) == 0 && (size_t) status.st_size >= sizeof(struct histogram) + sizeof(struct bucket))
+    if (STAT_AT(file, "", &status, AT_EMPTY_PATH) == 0 && (size_t) status.st_size >= sizeof(struct histogram) + sizeof(struct bucket))
         mapped = mmap(NULL, (size_t) status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     close(file);
     if (mapped == MAP_FAILED)

@@ -18,6 +18,9 @@ output=$2
 versions="17 18"
 first_version=${versions%% *}
 
+# Before glibc 2.34, dlsym is in this library. A newer linker would leave it out, because it is empty there.
+libdl="-Wl,--no-as-needed -l:libdl.so.2"
+
 # describe <name>: sets the options of one file, and what is lost without it.
 describe() {
     options="-std=c11 -fPIC -shared -fvisibility=hidden"
@@ -27,7 +30,7 @@ describe() {
         spg99_guard) loss="commits that are cancelled while they wait for the quorum are unprotected" ;;
         spg99_owner)
             options="$options -D_GNU_SOURCE"
-            libraries=-ldl
+            libraries=$libdl
             loss="owners have no event triggers or subscriptions, their roles no logins, and unlogged tables lose rows"
             ;;
         spg99_ctype) loss="databases that older base images made keep the LC_CTYPE C" ;;
@@ -40,7 +43,7 @@ describe() {
         spg99_latency) loss="commits are not measured" ;;
         spg99_limits)
             options="$options -D_GNU_SOURCE"
-            libraries=-ldl
+            libraries=$libdl
             loss="the limits of a database on its size and its WAL rate have no effect"
             ;;
         spg99_memory)
@@ -73,7 +76,7 @@ describe() {
             ;;
         spg99_readthrough)
             options="$options -D_GNU_SOURCE"
-            libraries=-ldl
+            libraries=$libdl
             loss="everything is fetched before PostgreSQL starts"
             ;;
         spg99_socket) loss="the Unix sockets of servers check only the system user" ;;
@@ -85,7 +88,7 @@ describe() {
         spg99_punch)
             kind=program
             options="-std=c11 -fPIE -pie -Wl,--wrap=__libc_start_main"
-            libraries=-ldl
+            libraries=$libdl
             loss="nothing is evicted from a compute's disk"
             ;;
         *)
@@ -105,14 +108,24 @@ find_compiler() {
     done
 }
 
-# compile <compiler> <source> <output> <version>: uses what describe has set.
+# fortify_level <compiler>: prints the highest level of glibc's checks of buffer sizes that the compiler supports.
+fortify_level() {
+    if echo '#include <stdio.h>' | "$1" -O2 -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -E - >/dev/null 2>&1; then
+        echo 3
+    else
+        echo 2
+    fi
+}
+
+# compile <compiler> <source> <output> <version>: uses what describe and build_all have set.
 compile() {
     compiler=$1
     parts=${2%.c}
     set -- -DSPG99_VERSION_HEADER="\"spg99_postgres_$4.h\"" -o "$3" "$2"
     [ ! -d "$parts" ] || set -- "$@" "$parts"/*.c
     # shellcheck disable=SC2086 # options are words
-    "$compiler" -O2 -Wall -Wextra -Werror $options -I "$here" "$@" $libraries
+    "$compiler" -O2 -Wall -Wextra -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE="$fortify" $options \
+        -I "$here" -include spg99_glibc.h "$@" $libraries
 }
 
 # build_version <directory> <compiler, or nothing> <why there is no compiler> <version>
@@ -144,6 +157,7 @@ build_version() {
 
 # build_all <directory> <compiler, or nothing> <why there is no compiler>: builds all versions at the same time.
 build_all() {
+    [ -z "$2" ] || fortify=$(fortify_level "$2")
     builds=
     for version in $versions; do
         directory=$1

@@ -1,11 +1,7 @@
 /* Every program of SPG99 includes this once. It is linked with --wrap=__libc_start_main. */
 #ifdef __GLIBC__
 /* glibc 2.34 has a new version of this function. With the first version, a program runs wherever PostgreSQL does. */
-#ifdef __x86_64__
-__asm__(".symver start_main, __libc_start_main@GLIBC_2.2.5");
-#else
-__asm__(".symver start_main, __libc_start_main@GLIBC_2.17");
-#endif
+USE_FIRST_VERSION(start_main, __libc_start_main);
 typedef int main_function(int, char **, char **);
 int start_main(main_function *, int, char **, void (*)(void), void (*)(void), void (*)(void), void *);
 int __wrap___libc_start_main(main_function *, int, char **, void (*)(void), void (*)(void), void (*)(void), void *);

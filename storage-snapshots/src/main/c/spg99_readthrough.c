@@ -37,13 +37,6 @@
 
 #include "spg99_readthrough/readthrough.h"
 
-/* glibc 2.34 gave dlsym a new version. With the first version, the library loads wherever PostgreSQL does. */
-#if defined(__GLIBC__) && defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__GLIBC__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
-
 struct libc libc;
 char agent_directory[DIRECTORY_BYTES];
 const BackendType *backend_type;

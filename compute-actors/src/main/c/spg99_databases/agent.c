@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -162,7 +163,7 @@ read_answer(const char *path, Fields *answer)
     bool complete = false;
 
     /* The memory comes first, because an error would leave the file open. */
-    if (stat(path, &status) == 0)
+    if (STAT_AT(AT_FDCWD, path, &status, 0) == 0)
     {
         int file;
 

@@ -18,13 +18,6 @@
 /* On 64-bit Linux, pwrite64 and the like are the same functions. PostgreSQL's build decides which name it calls. */
 #define ALIAS(name, function) __asm__(".globl " #name "\n.type " #name ", %function\n.set " #name ", " #function)
 
-/* glibc 2.34 gave dlsym a new version. With the first version, the library loads wherever PostgreSQL does. */
-#if defined(__GLIBC__) && defined(__x86_64__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.2.5");
-#elif defined(__GLIBC__)
-__asm__(".symver dlsym, dlsym@GLIBC_2.17");
-#endif
-
 static ssize_t (*next_pwrite)(int, const void *, size_t, off_t);
 static ssize_t (*next_pwritev)(int, const struct iovec *, int, off_t);
 static int (*next_posix_fallocate)(int, off_t, off_t);

@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "limits.h"
@@ -32,7 +33,7 @@ size_of(const char *path)
         return -1;
     while ((entry = readdir(directory)) != NULL)
     {
-        if (fstatat(dirfd(directory), entry->d_name, &status, 0) == 0 && S_ISREG(status.st_mode))
+        if (STAT_AT(dirfd(directory), entry->d_name, &status, 0) == 0 && S_ISREG(status.st_mode))
             bytes += status.st_size;
     }
     closedir(directory);

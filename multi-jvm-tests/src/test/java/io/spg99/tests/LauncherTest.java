@@ -264,6 +264,20 @@ class LauncherTest {
         assertFalse(options.contains("aot") || options.contains("AOT"), options);
     }
 
+    /** Each archive is recorded with the options of its file. */
+    @Test
+    void givenJdk25_whenItRecordsClasses_thenBothArchivesLeaveOutTheCodeForThisProcessor() throws Exception {
+        jdk("usr/lib/jvm/java-25", 25);
+        assertRunBy(25, run("dev"));
+        maven("mkdir -p client/target/dist/lib && : >client/target/dist/lib/client-1.jar");
+        assertRunBy(25, run("db", "list"));
+
+        for (String module : List.of("distribution", "client")) {
+            String options = Files.readString(machine.resolve("clone/" + module + "/target/dist/jvm.options"));
+            assertTrue(options.contains("-XX:+UnlockDiagnosticVMOptions\n-XX:-AOTAdapterCaching\n"), options);
+        }
+    }
+
     @Test
     void givenNoJdkThatIsNewEnough_whenStarted_thenOneLineSaysWhatToInstall() throws Exception {
         assertRefused("JDK 21 or newer", "found none", "SPG99_JAVA_HOME");

@@ -34,7 +34,7 @@ for made in "$out"/spg99_*_"$debian_architecture".deb; do
     [ -f "$made" ] && [ -f "$out/$name.tar.gz" ] && [ ! -d "$out/stage" ] || break
     [ "$kind" != full ] || [ -z "$(find "$here/target/postgres/build" -prune -newer "$made")" ] || break
     [ -n "$(find "$here/target/dist/lib" "$here/target/dist/tools" "$home/client/target/dist/lib" "$home/docs" "$home/spg99" "$home/pom.xml" \
-        "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" "$home/monitoring" -newer "$made" -print)" ] || exit 0
+        "$home/CHANGELOG.md" "$here/build.sh" "$here/node.conf" "$here/debian" "$here/kubernetes" "$home/monitoring" -newer "$made" -print)" ] || exit 0
 done
 
 rm -rf "$out"
@@ -56,6 +56,8 @@ copy tools "$here"/target/dist/tools/*.jar
 copy client "$home"/client/target/dist/lib/*.jar
 copy client/mcp "$home"/client/target/dist/lib/mcp/*.jar
 cp -R "$home/docs" "$stage/$name/docs"
+# In a package, the changelog is a page of the manual.
+sed 's|](docs/|](|g' "$home/CHANGELOG.md" >"$stage/$name/docs/CHANGELOG.md"
 copy . "$home/spg99" "$here/node.conf"
 # The chart has a link to the alert rules.
 cp -RL "$here/kubernetes" "$stage/$name/kubernetes"

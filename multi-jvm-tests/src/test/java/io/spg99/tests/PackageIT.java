@@ -251,6 +251,21 @@ class PackageIT {
     }
 
     @Test
+    void theManualInThePackageHasTheChangelog_andItsLinksWork() throws Exception {
+        Path manual = extractDebiansPackage().resolve("usr/share/doc/spg99");
+        List<String> pages = Pattern.compile("]\\(([^)#:]+\\.md)")
+                .matcher(Files.readString(manual.resolve("CHANGELOG.md")))
+                .results()
+                .map(link -> link.group(1))
+                .toList();
+
+        assertTrue(pages.contains("operations/upgrades.md"), pages::toString);
+        for (String page : pages) {
+            assertTrue(Files.exists(manual.resolve(page)), page);
+        }
+    }
+
+    @Test
     void debiansPackageNamesItsCommit_andSortsBetweenEarlierAndLaterBuilds() throws Exception {
         assumeTrue(Program.succeeds("dpkg-deb", "--version"), "dpkg-deb is not installed");
         String debian =

@@ -6,15 +6,19 @@ ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
 
 # This stage leaves the unpacked archive in /spg99. 'mvn -Pimage package' replaces it with the archive that it has built.
 FROM ${BASE} AS build
-# Java's package fails without a directory for manual pages, which a slim base may lack.
-RUN mkdir -p /usr/share/man/man1 \
+# Java's package fails without a directory for manual pages, which a slim base may lack. Maven's package asks for Java by
+# a name that Java 25 does not provide, so an empty package of that name keeps apt from adding Java 21.
+RUN mkdir -p /usr/share/man/man1 /tmp/java/DEBIAN \
+    && printf '%s\n' 'Package: java7-runtime-headless' 'Version: 25' 'Architecture: all' 'Depends: openjdk-25-jdk-headless' \
+        'Maintainer: SPG99 <root@localhost>' 'Description: Java 25 for Maven' >/tmp/java/DEBIAN/control \
+    && dpkg-deb --build /tmp/java /tmp/java.deb \
     && apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
-        gcc git libc6-dev maven openjdk-25-jdk-headless
+    && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends /tmp/java.deb gcc git libc6-dev maven
 WORKDIR /source
 COPY . .
-RUN --mount=type=cache,target=/root/.m2/repository \
-    mvn --batch-mode --no-transfer-progress -Dunchecked -Dmaven.test.skip=true --projects distribution --also-make package \
+RUN --mount=type=cache,target=/root/.m2/repository,sharing=locked \
+    mvn --batch-mode --no-transfer-progress -Dunchecked -Dmaven.test.skip=true -Dpackages.kind=archive \
+        --projects distribution --also-make package \
     && mkdir /spg99 \
     && tar --extract --file distribution/target/packages/spg99-*.tar.gz --directory /spg99 --strip-components 1
 
@@ -29,7 +33,7 @@ RUN sh distribution/postgres.sh /postgres 18 /usr/lib/spg99/postgres/conda-forge
 
 FROM ${BASE}
 # The user postgres is a second name of spg99. Debian's package must create no cluster, and its TLS key is removed,
-# because all containers would share it.
+# because all containers would share it. Java's own class archives are removed, because 'prepare' records better ones.
 RUN groupadd --gid 10099 spg99 \
     && groupadd --gid 10099 --non-unique postgres \
     && useradd --uid 10099 --gid 10099 --home-dir /var/lib/spg99 --shell /bin/bash spg99 \
@@ -40,7 +44,7 @@ RUN groupadd --gid 10099 spg99 \
     && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
         less openjdk-25-jre-headless postgresql-17 postgresql-17-pgvector procps tzdata-legacy xz-utils zstd \
     && apt-get clean \
-    && rm -rf /var/lib/apt/lists/* /etc/ssl/*/ssl-cert-snakeoil.*
+    && rm -rf /var/lib/apt/lists/* /etc/ssl/*/ssl-cert-snakeoil.* /usr/lib/jvm/*/lib/server/*.jsa
 ENV HOME=/var/lib/spg99 LC_ALL=C.UTF-8 SPG99_TRAINING=off \
     PGHOST=/run/postgresql,127.0.0.1 PGUSER=postgres PGPASSFILE=/run/postgresql/pgpass \
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/usr/lib/postgresql/17/bin

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Makes the packages of what Maven has built: build.sh <version> <time> <output directory> [full]. The same input makes
-# the same bytes: names in one order, one time, no owners. A missing tool fails the build only with "full", which adds
-# conda-forge's PostgreSQL.
+# Makes the packages of what Maven has built: build.sh <version> <time> <output directory> [full | archive].
+# The same input makes the same bytes: names in one order, one time, no owners. "full" adds conda-forge's PostgreSQL, and
+# only then does a missing tool fail the build. "archive" leaves out the Debian package.
 set -eu
 version=$1 time=$2 out=$3 kind=${4:-small}
 here=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd -P)
@@ -82,5 +82,6 @@ archive() {
 
 # What is big is compressed already.
 archive "$stage" "$name" | gzip --no-name --fast >"$out/$name.tar.gz"
-. "$here/debian/build.sh"
+# shellcheck source=distribution/debian/build.sh
+[ "$kind" = archive ] || . "$here/debian/build.sh"
 rm -rf "$stage"

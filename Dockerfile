@@ -17,7 +17,7 @@ RUN mkdir -p /usr/share/man/man1 /tmp/java/DEBIAN \
 WORKDIR /source
 COPY . .
 RUN --mount=type=cache,target=/root/.m2/repository,sharing=locked \
-    mvn --batch-mode --no-transfer-progress -Dunchecked -Dmaven.test.skip=true -Dpackages.kind=archive \
+    mvn --batch-mode --no-transfer-progress -Dmaven.test.skip=true -Dpackages.kind=archive \
         --projects distribution --also-make package \
     && mkdir /spg99 \
     && tar --extract --file distribution/target/packages/spg99-*.tar.gz --directory /spg99 --strip-components 1

@@ -174,7 +174,7 @@ class LauncherTest {
         assertEquals(
                 List.of(true, false),
                 builds.stream().map(build -> build.contains(" -Dnode.only ")).toList());
-        assertTrue(builds.stream().allMatch(build -> build.contains(" -Dunchecked ")), builds::toString);
+        assertTrue(builds.stream().noneMatch(build -> build.contains("-Dchecked")), builds::toString);
     }
 
     @Test
@@ -185,7 +185,7 @@ class LauncherTest {
 
         assertRunBy(25, run("dev"));
 
-        assertFalse(Files.readString(log("mvn")).contains("-Dunchecked"));
+        assertTrue(Files.readString(log("mvn")).contains(" -Dchecked "));
     }
 
     @Test

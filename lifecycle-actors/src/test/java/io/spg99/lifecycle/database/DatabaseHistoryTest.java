@@ -63,6 +63,7 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -1107,25 +1108,56 @@ class DatabaseHistoryTest {
         assertInstanceOf(HistoryReply.Outside.class, locate(world, Moment.at(time)));
     }
 
-    @Test
-    void givenARestoreOfAClockThatWasAhead_whenItIsCorrected_thenNoMomentIsTakenFromTheFormerTimeline() {
-        Instant at = new MutableClock().instant().minusSeconds(600);
-        Instant wrong = at.plus(Duration.ofHours(9));
+    private World afterRestores(Instant createdAt, Instant restoredAt, Base... bases) {
         Replacement replacement = Samples.EVENTS.stream()
                 .filter(TimelineReplaced.class::isInstance)
                 .map(event -> ((TimelineReplaced) event).replacement())
                 .findFirst()
                 .orElseThrow();
+        List<DatabaseEvent> events = new ArrayList<>(List.of(
+                new DatabaseCreated(Samples.spec("db1"), createdAt),
+                BaseMade.of(new Base("image", Samples.BASE), createdAt),
+                new TimelineCreated(createdAt)));
+        Lsn end = END;
+        for (Base base : bases) {
+            StoredBase restored = StoredBase.of(base);
+            events.addAll(List.of(
+                    new DatabaseEvent.RestoreStarted(restored.timelineId(), new Copy(Samples.SOURCE, true), restoredAt),
+                    new TimelineReplaced(restored, 0, 1, end, 0, replacement, Measures.NONE, restoredAt),
+                    new TimelineCreated(restoredAt)));
+            end = base.timeline().end();
+        }
+        return World.after(KIT, histories.services(0), events.toArray(DatabaseEvent[]::new));
+    }
+
+    @Test
+    void givenARestoreOfAClockThatWasBehind_whenATimeIsJustBeforeTheFormerLastCommit_thenItIsAmbiguous() {
+        Instant now = new MutableClock().instant();
+        Instant wrong = now.minus(Duration.ofHours(3));
+        World world = afterRestores(now.minus(Duration.ofHours(5)), wrong, Samples.RESTORED);
+        Instant lastCommit = now.minusSeconds(600);
+        Instant time = lastCommit.minusSeconds(1);
+        Lsn cut = Samples.BASE.end().plus(800);
+        histories.earliest = Optional.of(cut);
+        histories.lastCommits = Map.of(Samples.BASE.timeline(), lastCommit);
+
+        assertEquals(
+                new HistoryReply.Conflict(AmbiguousTime.message(
+                        time, List.of(cut, Samples.RESTORED.timeline().end()))),
+                locate(world, Moment.at(time)));
+        assertInstanceOf(HistoryReply.Located.class, locate(world, Moment.at(lastCommit)));
+
+        // The clocks of a writer and of the actor may differ a little.
+        histories.lastCommits = Map.of(Samples.BASE.timeline(), wrong.plusSeconds(5));
+        assertInstanceOf(HistoryReply.Located.class, locate(world, Moment.at(wrong.plusSeconds(1))));
+    }
+
+    @Test
+    void givenARestoreOfAClockThatWasAhead_whenItIsCorrected_thenNoMomentIsTakenFromTheFormerTimeline() {
+        Instant at = new MutableClock().instant().minusSeconds(600);
+        Instant wrong = at.plus(Duration.ofHours(9));
         StoredBase restored = StoredBase.of(Samples.RESTORED);
-        World world = World.after(
-                KIT,
-                histories.services(0),
-                new DatabaseCreated(Samples.spec("db1"), at),
-                BaseMade.of(new Base("image", Samples.BASE), at),
-                new TimelineCreated(at),
-                new DatabaseEvent.RestoreStarted(restored.timelineId(), new Copy(Samples.SOURCE, true), wrong),
-                new TimelineReplaced(restored, 0, 1, END, 0, replacement, Measures.NONE, wrong),
-                new TimelineCreated(wrong));
+        World world = afterRestores(at, wrong, Samples.RESTORED);
         Moment time = Moment.at(at.plusSeconds(300));
 
         assertInstanceOf(HistoryReply.Conflict.class, locate(world, time));

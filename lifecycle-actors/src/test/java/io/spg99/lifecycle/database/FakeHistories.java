@@ -46,6 +46,9 @@ final class FakeHistories implements TimelineHistories {
     /** The positions that any time can mean in each timeline. */
     volatile Map<TimelineId, List<Lsn>> cuts = Map.of();
 
+    /** The time of the last commit in each timeline. */
+    volatile Map<TimelineId, Instant> lastCommits = Map.of();
+
     volatile Optional<Instant> setBackTo = Optional.empty();
 
     volatile boolean bucketAway;
@@ -111,7 +114,7 @@ final class FakeHistories implements TimelineHistories {
             return CompletableFuture.failedStage(new IOException("the bucket is away"));
         }
         return CompletableFuture.completedStage(new HistoryAnswer.Listed(
-                new Commits(base.end(), Optional.empty(), List.of(), setBackTo),
+                new Commits(base.end(), Optional.ofNullable(lastCommits.get(base.timeline())), List.of(), setBackTo),
                 false,
                 since.equals(Instant.EPOCH) ? firstReadable : earliest,
                 builds));

@@ -133,10 +133,11 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
         return Optional.of(new Choice(dated, List.of(dated.end(), cut))).filter(doubt -> isAmbiguous);
     }
 
+    /** A commit that is dated after the restore which ended its timeline shows a wrong clock, however near the time is. */
     private Optional<Choice> ifEndedLater(Window.Span dated, Window.Span earlier, HistoryAnswer.Listed listed) {
         return listed.commits()
                 .lastCommitAt()
-                .filter(last -> ClusterClock.isAhead(last, time) && !isFuture(last))
+                .filter(last -> last.isAfter(time) && ClusterClock.isAhead(last, dated.since()) && !isFuture(last))
                 .map(last -> new Choice(dated, List.of(listed.earliest().orElse(earlier.end()), dated.first())));
     }
 

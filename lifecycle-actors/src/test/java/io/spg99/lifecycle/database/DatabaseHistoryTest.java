@@ -1153,6 +1153,30 @@ class DatabaseHistoryTest {
     }
 
     @Test
+    void givenTwoRestoresOfAClockThatWasBehind_whenATimeHasLaterCommitsBeforeBoth_thenItIsAmbiguous() {
+        Instant now = new MutableClock().instant();
+        Instant wrong = now.minus(Duration.ofHours(3));
+        TimelineBase first = Samples.RESTORED.timeline();
+        TimelineBase second = new TimelineBase(
+                new TimelineId("ab".repeat(16)),
+                first.systemIdentifier(),
+                first.segmentSize(),
+                Lsn.parse("4/0"),
+                first.firstWal());
+        World world = afterRestores(now.minus(Duration.ofHours(5)), wrong, Samples.RESTORED, new Base("image", second));
+        Instant lastCommit = now.minusSeconds(600);
+        Instant time = lastCommit.minusSeconds(60);
+        Lsn cut = Samples.BASE.end().plus(800);
+        histories.earliest = Optional.of(cut);
+        histories.lastCommits = Map.of(Samples.BASE.timeline(), lastCommit, first.timeline(), wrong);
+
+        assertEquals(
+                new HistoryReply.Conflict(AmbiguousTime.message(time, List.of(cut, second.end()))),
+                locate(world, Moment.at(time)));
+        assertInstanceOf(HistoryReply.Located.class, locate(world, Moment.at(lastCommit)));
+    }
+
+    @Test
     void givenARestoreOfAClockThatWasAhead_whenItIsCorrected_thenNoMomentIsTakenFromTheFormerTimeline() {
         Instant at = new MutableClock().instant().minusSeconds(600);
         Instant wrong = at.plus(Duration.ofHours(9));

@@ -15,9 +15,12 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the timeline for a time in a database that has several. The dates of the restores decide, unless the commits of
- * a neighbouring timeline show that a wrong clock gave such a date. It runs outside the actor.
+ * a nearby timeline show that a wrong clock gave such a date. It runs outside the actor.
  */
 record SpanChoice(TimelineHistories histories, Window window, Instant time) {
+
+    /** Each earlier timeline costs a listing of its commits. */
+    private static final int MOST_EARLIER_SPANS = 4;
 
     /** @param doubts the positions that the time can mean; empty if it is not ambiguous */
     record Choice(Window.Span span, List<Lsn> doubts) {
@@ -46,15 +49,24 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
                         (span, listed) -> hasCommitsUpToTime(span, listed)
                                 .thenApply(had -> ifBegunEarlier(dated, span, listed, had)))
                 .thenCombine(
-                        ask(
-                                index - 1,
-                                (span, listed) -> CompletableFuture.completedStage(ifEndedLater(dated, span, listed))),
-                        (later, earlier) -> later.map(choice -> choice.doubts().isEmpty()
-                                        ? choice
-                                        : choice.with(earlier.orElse(usual).doubts()))
-                                .or(() -> earlier)
-                                .orElse(usual))
+                        doubtsOfEarlierSpans(dated, index),
+                        (later, earlier) -> later.map(
+                                        choice -> choice.doubts().isEmpty() ? choice : choice.with(earlier))
+                                .orElse(usual.with(earlier)))
                 .thenCompose(choice -> withCuts(choice, dated));
+    }
+
+    /** A clock that was behind may have dated several restores, and then the timelines between them show no error. */
+    private CompletionStage<List<Lsn>> doubtsOfEarlierSpans(Window.Span dated, int index) {
+        CompletionStage<Choice> all = CompletableFuture.completedStage(new Choice(dated, List.of()));
+        for (int back = 1; back <= MOST_EARLIER_SPANS; back++) {
+            all = all.thenCombine(
+                    ask(
+                            index - back,
+                            (span, listed) -> CompletableFuture.completedStage(ifEndedLater(dated, span, listed))),
+                    (sum, found) -> sum.with(found.map(Choice::doubts).orElse(List.of())));
+        }
+        return all.thenApply(Choice::doubts);
     }
 
     /**
@@ -133,7 +145,7 @@ record SpanChoice(TimelineHistories histories, Window window, Instant time) {
         return Optional.of(new Choice(dated, List.of(dated.end(), cut))).filter(doubt -> isAmbiguous);
     }
 
-    /** A commit that is dated after the restore which ended its timeline shows a wrong clock, however near the time is. */
+    /** A commit that is dated after a later restore shows a wrong clock, however near the time is. */
     private Optional<Choice> ifEndedLater(Window.Span dated, Window.Span earlier, HistoryAnswer.Listed listed) {
         return listed.commits()
                 .lastCommitAt()

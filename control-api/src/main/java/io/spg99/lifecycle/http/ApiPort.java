@@ -3,6 +3,7 @@ package io.spg99.lifecycle.http;
 import static java.util.concurrent.CompletableFuture.failedStage;
 
 import io.spg99.lifecycle.operation.Refused;
+import io.spg99.storage.time.ClusterClock;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.Optional;
@@ -13,6 +14,9 @@ import org.apache.pekko.http.javadsl.ConnectionContext;
 import org.apache.pekko.http.javadsl.Http;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.ServerBuilder;
+import org.apache.pekko.http.javadsl.model.DateTime;
+import org.apache.pekko.http.javadsl.model.HttpResponse;
+import org.apache.pekko.http.javadsl.model.headers.Date;
 import org.apache.pekko.http.javadsl.settings.ServerSettings;
 import org.apache.pekko.stream.javadsl.Flow;
 import scala.jdk.javaapi.DurationConverters;
@@ -42,10 +46,15 @@ public final class ApiPort {
                 .map(context -> server.enableHttps(ConnectionContext.httpsServer(context)))
                 .orElse(server)
                 .adaptSettings(http -> adapt(http, system, settings))
-                .bindFlow(
-                        Flow.fromMaterializer((materializer, attributes) -> limit.admit(HttpApi.connection(api::get))))
+                .bindFlow(Flow.fromMaterializer((materializer, attributes) ->
+                        limit.admit(HttpApi.connection(api::get)).map(ApiPort::dated)))
                 .thenApply(binding -> new ApiPort(api, binding))
                 .exceptionallyCompose(failure -> failedStage(notBound(settings, failure)));
+    }
+
+    /** Clients count a relative time from this header, which Pekko would take from the machine's clock. */
+    private static HttpResponse dated(HttpResponse response) {
+        return response.addHeader(Date.create(DateTime.create(ClusterClock.now().toEpochMilli())));
     }
 
     private static ServerSettings adapt(ServerSettings http, ActorSystem<?> system, ApiSettings settings) {

@@ -14,6 +14,7 @@ import io.spg99.lifecycle.catalog.EventRows;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.Json;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,6 +29,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -317,6 +319,23 @@ class HttpApiTest {
                             .toList());
         }
         assertError(400, "BadRequest", get("/v2/events?since=yesterday"));
+    }
+
+    @Test
+    void givenANodeWithAWrongClock_whenItAnswers_thenTheDateIsTheClusterTime() {
+        Duration others = ClusterClock.OF_PROCESS.leadOf(Instant.now().minus(Duration.ofHours(2)));
+        ClusterClock.OF_PROCESS.compareWith(List.of(others, others));
+        try {
+            Instant before = ClusterClock.now();
+            List<String> dates = get("/v2/health").raw().headers().allValues("Date");
+            Instant after = ClusterClock.now();
+
+            assertEquals(1, dates.size(), dates::toString);
+            Instant date = DateTimeFormatter.RFC_1123_DATE_TIME.parse(dates.getFirst(), Instant::from);
+            assertFalse(ClusterClock.isAhead(before, date) || ClusterClock.isAhead(date, after), dates::toString);
+        } finally {
+            ClusterClock.OF_PROCESS.compareWith(List.of());
+        }
     }
 
     @Test

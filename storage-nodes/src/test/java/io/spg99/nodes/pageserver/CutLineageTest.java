@@ -9,6 +9,7 @@ import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.Damage;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
@@ -40,15 +41,19 @@ class CutLineageTest {
         timelines.close();
     }
 
-    /** Each second generation crashes without a snapshot, so that a replay crosses generations. */
     private void writeUntilTheLineageLacks(ModelDatabase.Moment moment) throws IOException {
         for (int round = 0; !database.lineage().lacks(moment.lsn()); round++) {
             assertTrue(round < 5, "the lineage is not cut");
-            database.write(database.rows().anyWrite(random), uploader, Optional.empty());
-            database.kill();
-            database.write(database.rows().anyWrite(random), uploader, Optional.empty());
-            database.sleep(uploader, worker);
+            writeTwoGenerations(uploader);
         }
+    }
+
+    /** The first crashes without a snapshot, so that a replay crosses generations. */
+    private void writeTwoGenerations(WalUploader archiving) throws IOException {
+        database.write(database.rows().anyWrite(random), archiving, Optional.empty());
+        database.kill();
+        database.write(database.rows().anyWrite(random), archiving, Optional.empty());
+        database.sleep(archiving, worker);
     }
 
     private List<String> keys(String kind) throws IOException {
@@ -109,6 +114,27 @@ class CutLineageTest {
 
         assertEquals(Map.of(), database.readBranch(first));
         assertEquals(Map.of(), database.readBranch(database.archivedMoments().getLast()));
+    }
+
+    @Test
+    void givenAnArchiveWithoutChunksThatHasLostItsHistoryFile_whenCutsBegin_thenItGetsTheOldTermsFirst()
+            throws Exception {
+        ModelDatabase.Moment first = database.archivedMoments().getFirst();
+        WalUploader withoutChunks = new WalUploader(timelines.objects, timelines.pageserver, () -> true);
+        timelines.safekeepers.allowCuts(false);
+        writeTwoGenerations(withoutChunks);
+        writeTwoGenerations(withoutChunks);
+        // After these requests, no Safekeeper has the last horizon in its mailbox.
+        database.sleep(withoutChunks, worker);
+        SafekeeperId.ALL.forEach(id -> timelines.safekeepers.position(id, database.base.timeline()));
+        assertEquals(List.of(), keys("lineage/"));
+        lose(keys("wal/").stream().filter(key -> key.endsWith(".history")).toList());
+
+        timelines.safekeepers.allowCuts(true);
+        writeTwoGenerations(uploader);
+        writeUntilTheLineageLacks(first);
+
+        assertEquals(Map.of(), database.readBranch(first));
     }
 
     @Test

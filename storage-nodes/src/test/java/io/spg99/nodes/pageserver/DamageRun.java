@@ -84,6 +84,11 @@ final class DamageRun implements AutoCloseable {
                 take(Step.SLEEP, databases.getFirst());
             }
         }
+        // The first cut waits for a move of the horizon, which can take one more chunk.
+        for (int round = 0; round < 3 && !databases.getFirst().lineage().isCut(); round++) {
+            take(Step.WRITE, databases.getFirst());
+            take(Step.SLEEP, databases.getFirst());
+        }
         assertTrue(databases.getFirst().lineage().isCut(), "the history has no cut");
         blocks.remember(bucket, ids(databases));
     }

@@ -47,6 +47,7 @@ public final class TestSafekeepers implements AutoCloseable {
     private final ActorTestKit kit;
 
     private final LineageCuts cuts;
+    private volatile boolean allowsCuts = true;
     private final Path root;
     private final TlsIdentity identity;
     private final ReceptionistSafekeepers directory = new ReceptionistSafekeepers();
@@ -65,7 +66,7 @@ public final class TestSafekeepers implements AutoCloseable {
         this.kit = ActorTestKit.create(ConfigFactory.parseMap(Map.of(
                         SafekeeperTimeline.CLOSE_AFTER, "200ms", LineageChunking.SETTING, chunking.generations()))
                 .withFallback(ConfigFactory.load("application-test")));
-        this.cuts = new LineageCuts(chunking, urgent -> true);
+        this.cuts = new LineageCuts(chunking, urgent -> allowsCuts);
         this.root = root;
         this.identity = identity;
         kit.spawn(directory.follow());
@@ -141,6 +142,11 @@ public final class TestSafekeepers implements AutoCloseable {
                                 cuts),
                         () -> {},
                         () -> failedDisks.add(id))));
+    }
+
+    /** Gives or withholds the cluster's consent to a cut of lineages. */
+    public void allowCuts(boolean allowed) {
+        allowsCuts = allowed;
     }
 
     /** The Safekeepers that have ever reported a failure of their disk. */

@@ -21,6 +21,14 @@ public record LineageCuts(LineageChunking chunking, Consent consent) {
         boolean isGiven(boolean urgent);
     }
 
+    /**
+     * Returns the cuts that cannot wait until the horizon moves. The archive of an older release has no chunks, and gets
+     * them only from a generation that still has all terms. It asks for the consent all the same, which takes a while.
+     */
+    public LineageCuts onlyUrgent() {
+        return new LineageCuts(chunking, urgent -> consent.isGiven(urgent) && urgent);
+    }
+
     WalHistory apply(WalHistory lineage, Lsn horizon) {
         WalHistory kept = chunking.cut(lineage, horizon);
         boolean urgent = lineage.isCut() || lineage.terms().size() > WalHistory.MAX_TERMS_WITHOUT_SNAPSHOT;

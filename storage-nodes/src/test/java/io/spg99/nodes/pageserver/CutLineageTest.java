@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.generation.ReplicaServer;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.Damage;
@@ -11,15 +13,20 @@ import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.safekeeper.LineageChunking;
 import io.spg99.storage.safekeeper.SafekeeperId;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.testing.rules.Limits;
 import io.spg99.testing.rules.Seed;
 import io.spg99.testing.rules.Slow;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -135,6 +142,30 @@ class CutLineageTest {
         writeUntilTheLineageLacks(first);
 
         assertEquals(Map.of(), database.readBranch(first));
+    }
+
+    @Test
+    void givenAReplicaThatGetsNoWalUntilAfterACut_whenItFollowsTheWriter_thenItHasTheRightRows() throws Exception {
+        ReplicaServer replica = database.newReplica();
+        try {
+            Path socket =
+                    replica.start(database.recovery(), Limits.HANG).socket().orElseThrow();
+            writeUntilTheLineageLacks(new ModelDatabase.Moment(replica.received(), database.rows()));
+            database.write(database.rows().anyWrite(random), uploader, Optional.empty());
+            Recovery later = database.recovery();
+            assertTrue(later.history().lacks(replica.received()));
+
+            replica.follow(later);
+
+            try (Connection reader = TestTimelines.connect(socket, TestTimelines.DATABASE)) {
+                Awaitility.await("the replay")
+                        .until(() -> !Lsn.parse(Workload.ask(reader, "SELECT pg_last_wal_replay_lsn()"))
+                                .isBefore(database.archivedMoments().getLast().lsn()));
+            }
+            assertEquals(Map.of(), database.rows().compareWith(socket, TestTimelines.DATABASE));
+        } finally {
+            replica.remove();
+        }
     }
 
     @Test

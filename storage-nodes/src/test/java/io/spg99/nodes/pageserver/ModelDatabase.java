@@ -3,6 +3,8 @@ package io.spg99.nodes.pageserver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.compute.generation.GenerationCommand;
+import io.spg99.compute.generation.Recovery;
+import io.spg99.compute.generation.ReplicaServer;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.integrity.IntegrityReport;
 import io.spg99.storage.integrity.StoredTimeline;
@@ -149,6 +151,18 @@ final class ModelDatabase {
         if (!timelines.chunking.equals(LineageChunking.DEFAULT)) {
             writers.orElseThrow().quorum.tell(new QuorumCommand.Horizon(made.walStart()));
         }
+    }
+
+    /** Returns a replica of the running writer. It has not started yet. */
+    ReplicaServer newReplica() {
+        TestTimelines.Timeline server = writers.orElseThrow();
+        return new ReplicaServer(server.node, "replica", server.spec(server.generation()));
+    }
+
+    /** Returns the WAL of the running writer, as far as it is archived. */
+    Recovery recovery() {
+        RedoJob job = writers.orElseThrow().running(archived);
+        return new Recovery(job.history(), job.end(), job.sources());
     }
 
     /** Returns the lineage of the archive's history file. */

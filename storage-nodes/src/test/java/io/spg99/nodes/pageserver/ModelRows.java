@@ -3,6 +3,7 @@ package io.spg99.nodes.pageserver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -98,12 +99,16 @@ record ModelRows(Map<String, Map<Integer, Integer>> tables) {
      * @return by table, the error of each one that cannot be read
      */
     Map<String, String> compareWith(TestTimelines.Timeline server) {
+        return compareWith(server.socket(), server.database);
+    }
+
+    Map<String, String> compareWith(Path socket, String database) {
         Map<String, String> errors = new TreeMap<>();
         tables.forEach((table, rows) -> {
             long sum = rows.entrySet().stream()
                     .mapToLong(row -> (long) row.getKey() * row.getValue())
                     .sum();
-            try (Connection connection = server.connect()) {
+            try (Connection connection = TestTimelines.connect(socket, database)) {
                 assertEquals(
                         rows.size() + " rows with the sum " + sum,
                         Workload.ask(

@@ -364,6 +364,24 @@ final class TestTimelines implements AutoCloseable {
         public WalHistory lineageFrom(GenerationSpec spec, Recovery recovery, Lsn start) throws IOException {
             return archive.lineage(recovery.history(), start, recovery.end());
         }
+
+        @Override
+        public Following follow(GenerationSpec spec, Recovery recovery, Path pgWal) {
+            return new StalledWal(recovery.end());
+        }
+    }
+
+    /** A stream that brings nothing, so a replica gets WAL only when it follows a later generation. */
+    private record StalledWal(Lsn received) implements WalProvider.Following {
+        @Override
+        public Optional<String> failure() {
+            return Optional.empty();
+        }
+
+        @Override
+        public Lsn stop() {
+            return received;
+        }
     }
 
     /** One timeline and its writers, one after the other. */
@@ -509,27 +527,28 @@ final class TestTimelines implements AutoCloseable {
             assertEquals(Optional.empty(), tryToStart(prepared));
         }
 
+        GenerationSpec spec(int number) {
+            return new GenerationSpec(
+                    "db-" + base.timeline(),
+                    database,
+                    ROLE,
+                    image,
+                    base,
+                    number,
+                    configured,
+                    profile,
+                    OptionalInt.empty(),
+                    0,
+                    Optional.empty());
+        }
+
         /** Returns the reason if the generation does not come up. */
         Optional<Object> tryToStart(QuorumReply.Prepared prepared) {
             current = Optional.of(prepared);
             owner = safekeepers.kit().createTestProbe(GenerationEvent.class);
             actor = safekeepers
                     .kit()
-                    .spawn(ComputeGeneration.create(
-                            new GenerationSpec(
-                                    "db-" + base.timeline(),
-                                    database,
-                                    ROLE,
-                                    image,
-                                    base,
-                                    prepared.generation(),
-                                    configured,
-                                    profile,
-                                    OptionalInt.empty(),
-                                    0,
-                                    Optional.empty()),
-                            node,
-                            owner.getRef()));
+                    .spawn(ComputeGeneration.create(spec(prepared.generation()), node, owner.getRef()));
             actor.tell(new GenerationCommand.Recover(
                     new Recovery(prepared.history(), prepared.end(), prepared.sources())));
             GenerationEvent first = nextChange(owner);

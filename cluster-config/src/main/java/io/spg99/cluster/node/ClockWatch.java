@@ -45,6 +45,9 @@ final class ClockWatch {
     /** A member that is reachable but never answers in time must not keep this node from starting. */
     private static final Duration START_LIMIT = Duration.ofSeconds(30);
 
+    /** With this node's own clock, these outvote a wrong one. */
+    private static final int ENOUGH_PEERS = 2;
+
     /** With this node's own clock, these outvote two wrong ones. */
     private static final int MOST_PEERS = 4;
 
@@ -138,13 +141,15 @@ final class ClockWatch {
     }
 
     private Behavior<Message> onTick(Map<Long, Duration> leads) {
-        for (Member peer : peers()) {
+        List<Member> peers = peers();
+        for (Member peer : peers) {
             context.getSystem()
                     .classicSystem()
                     .actorSelection(peer.address() + "/system/" + NAME)
                     .tell(new AskTime(System.nanoTime(), context.getSelf()), Adapter.toClassic(context.getSelf()));
         }
-        timers.startSingleTimer(Tick.INSTANCE, compared.isDone() ? INTERVAL : FIRST_INTERVAL);
+        boolean settled = compared.isDone() && clock.otherClocks() >= Math.min(ENOUGH_PEERS, peers.size());
+        timers.startSingleTimer(Tick.INSTANCE, settled ? INTERVAL : FIRST_INTERVAL);
         return use(leads);
     }
 
@@ -164,7 +169,12 @@ final class ClockWatch {
         List<Long> peers = peers().stream().map(ClockWatch::uid).toList();
         Map<Long, Duration> current = new HashMap<>(leads);
         current.keySet().retainAll(peers);
-        if (members > 0 && current.size() >= Math.min(2, peers.size())) {
+        int needed = Math.min(ENOUGH_PEERS, peers.size());
+        if (compared.isDone()) {
+            // The node works already, as the first one of a cluster does, so one other clock is better than none.
+            needed = Math.min(needed, clock.otherClocks());
+        }
+        if (members > 0 && current.size() >= needed) {
             if (!current.isEmpty()
                     || (members == 1 && cluster.selfMember().status().equals(MemberStatus.up()))) {
                 clock.compareWith(current.values());
@@ -188,7 +198,7 @@ final class ClockWatch {
                 (hosts.add(member.address().getHost()) ? first : further).add(member);
             }
         }
-        if (first.size() < 2) {
+        if (first.size() < ENOUGH_PEERS) {
             first.addAll(further);
         }
         return first.stream().limit(MOST_PEERS).toList();

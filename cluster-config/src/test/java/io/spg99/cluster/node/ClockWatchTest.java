@@ -60,6 +60,23 @@ class ClockWatchTest {
     }
 
     @Test
+    void givenANodeThatBeganAloneWithAClockThatIsAhead_whenOnlyOneOfTwoOthersAnswers_thenItUsesThatTime() {
+        ActorSystem<Void> first = members.join(Role.CONTROL, Behaviors.empty());
+        ClusterClock ahead = wrongBy(Duration.ofMinutes(90));
+        Awaitility.await("it may work").until(ClockWatch.start(first, ahead)::isDone);
+        members.join(Role.GATEWAY, Behaviors.empty());
+        ActorSystem<Void> right = members.join(Role.GATEWAY, Behaviors.empty());
+
+        CompletableFuture<Void> unused = ClockWatch.start(right, wrongBy(Duration.ZERO));
+
+        Awaitility.await("it has the right time").until(() -> ahead.error().toHours() == 1);
+    }
+
+    private static ClusterClock wrongBy(Duration error) {
+        return new ClusterClock(Clock.offset(Clock.systemUTC(), error), SteadyClock.CLOCK);
+    }
+
+    @Test
     void givenAMemberThatNeverAnswers_whenANodeStarts_thenItsWaitEnds() {
         members.join(Role.CONTROL, Behaviors.empty());
         ActorSystem<Void> starting = members.join(Role.GATEWAY, Behaviors.empty());

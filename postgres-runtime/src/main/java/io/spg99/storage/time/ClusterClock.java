@@ -109,6 +109,11 @@ public final class ClusterClock implements InstantSource {
         return Duration.between(steady.instant(), time);
     }
 
+    /** Returns how many clocks of other nodes the last comparison had. */
+    public int otherClocks() {
+        return votes.others().size();
+    }
+
     /** Replaces the clocks of the other nodes. */
     public synchronized void compareWith(Collection<Duration> leads) {
         Votes next = new Votes(List.copyOf(leads), votes.agreed());

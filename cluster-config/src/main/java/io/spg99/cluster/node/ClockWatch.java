@@ -56,7 +56,8 @@ final class ClockWatch {
     /** @param askedNanos means something only to the asker, who gets it back */
     record AskTime(long askedNanos, ActorRef<Message> replyTo) implements Message, NodeMessage {}
 
-    record Time(long member, long askedNanos, long epochMillis) implements Message, NodeMessage {}
+    /** @param agreed see {@link ClusterClock#isAgreed} */
+    record Time(long member, long askedNanos, long epochMillis, boolean agreed) implements Message, NodeMessage {}
 
     private enum Tick implements Message {
         INSTANCE
@@ -126,11 +127,9 @@ final class ClockWatch {
     }
 
     private Behavior<Message> onAsk(AskTime ask) {
+        Instant time = clock.machineTime();
         ask.replyTo()
-                .tell(new Time(
-                        uid(cluster.selfMember()),
-                        ask.askedNanos(),
-                        clock.machineTime().toEpochMilli()));
+                .tell(new Time(uid(cluster.selfMember()), ask.askedNanos(), time.toEpochMilli(), clock.isAgreed(time)));
         return Behaviors.same();
     }
 
@@ -157,6 +156,9 @@ final class ClockWatch {
         Duration lead = clock.leadOf(Instant.ofEpochMilli(time.epochMillis()));
         if (time.askedNanos() - jumpedNanos < 0 || System.nanoTime() - time.askedNanos() > ANSWER_LIMIT.toNanos()) {
             return Behaviors.same();
+        }
+        if (time.agreed()) {
+            clock.learnAgreed(lead);
         }
         Map<Long, Duration> next = new HashMap<>(leads);
         next.put(time.member(), lead);

@@ -72,6 +72,22 @@ class ClockWatchTest {
         Awaitility.await("it has the right time").until(() -> ahead.error().toHours() == 1);
     }
 
+    @Test
+    void givenOneOtherNodeWhoseTimeWasAgreed_whenANodeStartsWhoseClockIsBehind_thenItHasThatTime() {
+        ActorSystem<Void> remaining = members.join(Role.CONTROL, Behaviors.empty());
+        ClusterClock right = wrongBy(Duration.ZERO);
+        // A node that has left since had the same time.
+        right.compareWith(List.of(right.leadOf(Instant.now())));
+        CompletableFuture<Void> unused = ClockWatch.start(remaining, right);
+        ClusterClock behind = wrongBy(Duration.ofMinutes(-90));
+
+        CompletableFuture<Void> compared = ClockWatch.start(members.join(Role.GATEWAY, Behaviors.empty()), behind);
+
+        Awaitility.await("the clocks are compared").until(compared::isDone);
+        assertEquals(-1, behind.confirmedError().toHours());
+        assertEquals(Duration.ZERO, right.error());
+    }
+
     private static ClusterClock wrongBy(Duration error) {
         return new ClusterClock(Clock.offset(Clock.systemUTC(), error), SteadyClock.CLOCK);
     }

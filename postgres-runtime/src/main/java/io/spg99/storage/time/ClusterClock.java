@@ -109,6 +109,16 @@ public final class ClusterClock implements InstantSource {
         return Duration.between(steady.instant(), time);
     }
 
+    /** Returns whether this time of the machine continues the last one that two clocks have shown. */
+    public boolean isAgreed(Instant machineTime) {
+        return votes.agreed().filter(lead -> agree(lead, leadOf(machineTime))).isPresent();
+    }
+
+    /** Takes the agreed time of another node, unless this one has its own. A node that has just started has none. */
+    public synchronized void learnAgreed(Duration lead) {
+        votes = new Votes(votes.others(), votes.agreed().or(() -> Optional.of(lead)));
+    }
+
     /** Returns how many clocks of other nodes the last comparison had. */
     public int otherClocks() {
         return votes.others().size();

@@ -3,6 +3,7 @@ package io.spg99.lifecycle.catalog;
 import static io.spg99.lifecycle.catalog.Queries.one;
 import static io.spg99.lifecycle.catalog.Queries.update;
 
+import io.spg99.storage.time.ClusterClock;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -93,7 +94,8 @@ final class Migrations {
                     statement.execute(script("jobs.sql"));
                     // Each of these waits after its own upgrade, and a later upgrade must not make it wait again.
                     for (Format format : List.of(Format.V9, Format.V12)) {
-                        statement.execute(script("upgrades.sql").formatted(format.catalogVersion(), version > 0));
+                        statement.execute(script("upgrades.sql")
+                                .formatted(format.catalogVersion(), version > 0, ClusterClock.now()));
                     }
                 }
             } finally {
@@ -114,10 +116,10 @@ final class Migrations {
     static boolean wasUpgradedWithin(Connection connection, Format format, Duration time) throws SQLException {
         return one(
                 connection,
-                "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > now() - ? * interval '1 s')",
+                "SELECT EXISTS (SELECT FROM catalog.upgrade WHERE version = ? AND at > ?)",
                 row -> row.getBoolean(1),
                 format.catalogVersion(),
-                time.toSeconds());
+                ClusterClock.now().minus(time));
     }
 
     static int version(Connection connection) throws SQLException {

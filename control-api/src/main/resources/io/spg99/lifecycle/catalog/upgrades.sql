@@ -1,5 +1,5 @@
--- Run at every start, with each version whose first use waits, and whether the catalog existed before. An older
--- program ignores the table.
+-- Run at every start, with each version whose first use waits, whether the catalog existed before, and the cluster's
+-- time. An older program ignores the table.
 
 -- When a program that knows this version first opened the catalog; null if that program has made it.
 CREATE TABLE IF NOT EXISTS catalog.upgrade (
@@ -7,4 +7,4 @@ CREATE TABLE IF NOT EXISTS catalog.upgrade (
     at       timestamptz
 );
 
-INSERT INTO catalog.upgrade (version, at) VALUES (%d, CASE WHEN %b THEN now() END) ON CONFLICT DO NOTHING;
+INSERT INTO catalog.upgrade (version, at) VALUES (%d, CASE WHEN %b THEN '%s'::timestamptz END) ON CONFLICT DO NOTHING;

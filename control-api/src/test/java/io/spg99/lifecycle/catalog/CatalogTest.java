@@ -33,6 +33,7 @@ import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredBase;
 import io.spg99.lifecycle.model.Tunables;
 import io.spg99.lifecycle.postgres.TestPostgres;
+import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Slow;
 import java.lang.reflect.Proxy;
@@ -823,6 +824,31 @@ class CatalogTest {
             catalog = open();
             assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
             assertFalse(get(catalog.wasUpgradedWithin(Format.V9, week)), "each format has its own time");
+        }
+    }
+
+    @Test
+    void givenACatalogOnAMachineWithAWrongClock_whenItIsUpgraded_thenTheWeekPassesByTheClustersTime()
+            throws SQLException {
+        Duration week = Duration.ofDays(7);
+        try (Connection connection = DriverManager.getConnection(url, "postgres", "");
+                Statement statement = connection.createStatement()) {
+            for (int days : List.of(-30, 30)) {
+                Duration others = ClusterClock.OF_PROCESS.leadOf(Instant.now().plus(Duration.ofDays(days)));
+                ClusterClock.OF_PROCESS.compareWith(List.of(others, others));
+                statement.execute("DROP TABLE catalog.upgrade");
+                catalog.close();
+                catalog = open();
+
+                statement.execute("UPDATE catalog.upgrade SET at = at - interval '167 hours'");
+                assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
+                statement.execute("UPDATE catalog.upgrade SET at = now() + interval '%d days'".formatted(days - 6));
+                assertTrue(get(catalog.wasUpgradedWithin(Format.V12, week)));
+                statement.execute("UPDATE catalog.upgrade SET at = at - interval '2 days'");
+                assertFalse(get(catalog.wasUpgradedWithin(Format.V12, week)));
+            }
+        } finally {
+            ClusterClock.OF_PROCESS.compareWith(List.of());
         }
     }
 

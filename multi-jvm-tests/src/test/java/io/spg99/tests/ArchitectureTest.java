@@ -271,6 +271,28 @@ class ArchitectureTest {
     }
 
     @ArchTest
+    static final ArchRule what_expires_data_does_not_read_the_machines_clock = noClasses()
+            .that()
+            .resideInAnyPackage(
+                    "io.spg99.storage.snapshot",
+                    "io.spg99.storage.retention",
+                    "io.spg99.nodes.pageserver..",
+                    "io.spg99.lifecycle.database.*",
+                    "io.spg99.lifecycle.catalog",
+                    "io.spg99.lifecycle.operation",
+                    "io.spg99.lifecycle.audit",
+                    "io.spg99.lifecycle.job")
+            .or()
+            .haveNameMatching("io.spg99.cluster.node.(ComputeRole|ControlRole|PageserverRole|NodeJournal)")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "the machine's clock",
+                    access -> (access.getTargetOwner().getPackageName().equals("java.time")
+                                    && access.getName().matches("now|system.*"))
+                            || access.getName().equals("currentTimeMillis")))
+            .because("one wrong machine must purge nothing early: use ClusterClock");
+
+    @ArchTest
     static final ArchRule packages_say_what_belongs_in_them = classes()
             .that()
             .haveSimpleName("package-info")

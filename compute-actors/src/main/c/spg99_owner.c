@@ -22,6 +22,7 @@
  *    replication.c     lets the owner publish all tables, and refuses slots where logical replication is off
  *    unlogged.c        logs the tables and sequences that are declared UNLOGGED
  *    init_forks.c      keeps really unlogged sequences and indexes usable in the next server
+ *    hnsw.c            builds HNSW indexes without parallel workers if pgvector is too old for them
  *    refusals.c        refuses what the platform does not offer, and says what works instead
  */
 #include <stdio.h>
@@ -276,4 +277,5 @@ _PG_init(void)
     define_unlogged_parameter();
     define_job_parameters();
     watch_sequence_redo();
+    watch_index_builds();
 }

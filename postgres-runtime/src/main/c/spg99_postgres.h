@@ -1082,6 +1082,7 @@ extern Query *transformTopLevelStmt(ParseState *parser, RawStmt *statement);
 extern List *QueryRewrite(Query *query);
 extern char *defGetString(DefElem *option);
 extern bool defGetBoolean(DefElem *option);
+extern Oid get_am_oid(const char *name, bool missing_ok);
 
 /*** lib/ilist.h ***/
 
@@ -1099,6 +1100,21 @@ typedef PlannedStmt *(*planner_hook_type)(Query *query, const char *source, int 
 
 extern planner_hook_type planner_hook;
 extern PlannedStmt *standard_planner(Query *query, const char *source, int options, ParamListInfo parameters);
+
+/*** nodes/pathnodes.h, optimizer/plancat.h ***/
+
+typedef struct PlannerInfo PlannerInfo;
+
+typedef struct
+{
+    char skipped[240];
+    int rel_parallel_workers;
+    MORE_FIELDS
+} RelOptInfo;
+
+typedef void (*get_relation_info_hook_type)(PlannerInfo *root, Oid relation, bool is_parent, RelOptInfo *info);
+
+extern get_relation_info_hook_type get_relation_info_hook;
 
 /*** postmaster/bgworker.h, postmaster/bgworker_internals.h, storage/pmsignal.h ***/
 
@@ -1875,6 +1891,7 @@ extern Relation relation_open(Oid relation, LOCKMODE mode);
 extern void relation_close(Relation relation, LOCKMODE mode);
 extern Relation table_open(Oid table, LOCKMODE mode);
 extern void table_close(Relation table, LOCKMODE mode);
+extern List *RelationGetIndexList(Relation table);
 extern SysScanDesc systable_beginscan(Relation catalog, Oid index, bool use_index, Snapshot snapshot, int key_count,
                                       ScanKey keys);
 extern HeapTuple systable_getnext(SysScanDesc scan);
@@ -2085,6 +2102,7 @@ extern void AcceptInvalidationMessages(void);
 extern void CacheRegisterSyscacheCallback(int cache, SyscacheCallbackFunction callback, Datum argument);
 extern Oid get_publication_oid(const char *name, bool missing_ok);
 extern char *get_func_name(Oid function);
+extern Oid get_rel_relam(Oid relation);
 extern char get_rel_relkind(Oid relation);
 extern char get_rel_persistence(Oid relation);
 extern char *get_rel_name(Oid relation);

@@ -181,6 +181,10 @@ void watch_sequence_redo(void);
 /* Call it just before a transaction commits or prepares. */
 void log_new_init_forks(void);
 
+/*** hnsw.c ***/
+
+void watch_index_builds(void);
+
 /*** login_triggers.c ***/
 
 void before_login_triggers(void);

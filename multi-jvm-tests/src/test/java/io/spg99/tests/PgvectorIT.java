@@ -1,6 +1,7 @@
 package io.spg99.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -18,6 +19,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.SQLWarning;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +73,7 @@ class PgvectorIT {
     @Test
     void givenAnHnswIndexAndLz4Values_whenTheWriterIsReplacedInEachWay_thenTheAnswersStay() throws Exception {
         Random random = Seed.random();
-        query("CREATE EXTENSION vector");
+        query("CREATE EXTENSION IF NOT EXISTS vector");
         query("CREATE TABLE item (id serial PRIMARY KEY, embedding vector(16), body text COMPRESSION lz4)");
         insert(random, 2000);
         query("CREATE INDEX nearest ON item USING hnsw (embedding vector_l2_ops)");
@@ -94,6 +96,56 @@ class PgvectorIT {
                     query("SELECT DISTINCT pg_column_compression(body) || ' ' || (body = " + BODY + ") FROM item"));
         }
         assertEquals(installedFiles, describeFiles(home), "the installation is unchanged");
+    }
+
+    /** The test chooses the version in the platform's control file, because the newest installable one can change. */
+    @Test
+    void givenPgvectorWithUnsafeParallelBuilds_whenAnHnswIndexIsBuiltInAnyWay_thenNoWorkerStarts() throws Exception {
+        query("CREATE EXTENSION IF NOT EXISTS vector");
+        query("CREATE TABLE point WITH (parallel_workers = 2) AS SELECT " + RANDOM_VECTOR
+                + "::vector(16) AS embedding FROM generate_series(1, 200) n");
+        String create = "CREATE INDEX %s ON point USING hnsw (embedding vector_l2_ops)";
+        Path control;
+        try (Stream<Path> found = Files.find(
+                dev.data().resolve("postgres/binaries"),
+                Integer.MAX_VALUE,
+                (file, attributes) -> file.endsWith("vector.control") && attributes.isRegularFile())) {
+            control = found.findFirst().orElseThrow();
+        }
+        String original = Files.readString(control);
+        try {
+            Files.writeString(control, "default_version = '0.8.2'\n");
+            assertTrue(usesWorkers(create.formatted("first")), "a fixed version builds in parallel");
+
+            Files.writeString(control, "default_version = '0.8.1'\n");
+            query("DROP INDEX first");
+            for (String statement : List.of(
+                    create.formatted("second"),
+                    create.formatted("CONCURRENTLY third"),
+                    "REINDEX INDEX second",
+                    "REINDEX TABLE CONCURRENTLY point",
+                    "VACUUM FULL point",
+                    "ALTER TABLE point ADD n float8 DEFAULT random()")) {
+                assertFalse(usesWorkers(statement), statement);
+            }
+        } finally {
+            Files.writeString(control, original);
+        }
+    }
+
+    /** pgvector reports its workers at the level DEBUG1. */
+    private static boolean usesWorkers(String sql) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(dev.jdbcUrl(), dev.user(), dev.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute("SET max_parallel_maintenance_workers = 2; SET client_min_messages = debug1");
+            statement.execute(sql);
+            for (SQLWarning notice = statement.getWarnings(); notice != null; notice = notice.getNextWarning()) {
+                if (String.valueOf(notice.getMessage()).matches("using \\d+ parallel workers")) {
+                    return true;
+                }
+            }
+            return false;
+        }
     }
 
     @Test

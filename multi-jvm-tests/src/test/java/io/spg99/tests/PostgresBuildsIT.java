@@ -281,6 +281,11 @@ class PostgresBuildsIT {
 
         assertContains(said, "the build " + added);
         assertContains(said, "the build 18-icu");
+        String pgvector = sql("examined", "SELECT default_version FROM pg_available_extensions WHERE name = 'vector'");
+        assertEquals(
+                pgvector.matches("0\\.8\\.[0-2]"),
+                said.contains(added + " has an outdated extension: in pgvector " + pgvector),
+                said);
         assertFalse(said.matches("(?s).*PostgreSQL 18\\.\\d+, which is older.*"), said);
         assertEquals(version < bundled, said.contains("17." + version + ", which is older than the bundled"), said);
     }

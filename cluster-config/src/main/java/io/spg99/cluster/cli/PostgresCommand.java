@@ -4,6 +4,7 @@ import io.spg99.cluster.builds.BuildInstaller;
 import io.spg99.storage.postgres.AddedBuild;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.Pgvector;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.postgres.PostgresMajor;
@@ -93,6 +94,10 @@ final class PostgresCommand {
         }
         if (build.isPresent()) {
             announce(build.get());
+            Pgvector.faults(build.get(), OsUser.forPostgres())
+                    .ifPresent(faults -> commandLine()
+                            .getErr()
+                            .printf("Warning: %s.%nWhen you can, %s.%n", faults, Pgvector.REMEDY));
         } else {
             commandLine()
                     .getOut()

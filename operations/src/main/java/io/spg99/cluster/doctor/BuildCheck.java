@@ -3,6 +3,7 @@ package io.spg99.cluster.doctor;
 import io.spg99.storage.postgres.AddedBuild;
 import io.spg99.storage.postgres.BuildDirectories;
 import io.spg99.storage.postgres.OsUser;
+import io.spg99.storage.postgres.Pgvector;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.io.IOException;
@@ -14,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Checks that the machine's other builds of PostgreSQL have the fixes of the bundled one. */
+/** Checks that the machine's other builds of PostgreSQL have the fixes of the bundled one, and those of pgvector. */
 record BuildCheck(Target target, BuildDirectories directories) implements Check {
 
     private static final Pattern MINOR = Pattern.compile("\\d+\\.(\\d+)");
@@ -37,6 +38,9 @@ record BuildCheck(Target target, BuildDirectories directories) implements Check 
                 // Of several installations with one name, only the first runs databases.
                 if (names.add(build.name())) {
                     findings.add(compare(build, PostgresBinaries.bundledVersion()));
+                    Pgvector.faults(build, OsUser.forPostgres())
+                            .map(faults -> "the build %s has an outdated extension: %s".formatted(build.name(), faults))
+                            .ifPresent(message -> findings.add(warning(message, Pgvector.REMEDY)));
                 }
             } catch (IOException e) {
                 findings.add(warning(

@@ -1,0 +1,60 @@
+package io.spg99.storage.postgres;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The known faults of the pgvector in an installation. The library spg99_owner avoids the first of them (hnsw.c). */
+public final class Pgvector {
+
+    private static final Pattern VERSION =
+            Pattern.compile("(?m)^\\s*default_version\\s*=\\s*'(\\d{1,4}(?:\\.\\d{1,4}){0,2})");
+
+    private static final String SAFE_PARALLEL_BUILDS = "0.8.2";
+    private static final String SAFE_VACUUM = "0.8.3";
+
+    /** What an operator can do about {@link #faults}. */
+    public static final String REMEDY = "install pgvector " + SAFE_VACUUM + " or newer, such as PGDG's package,"
+            + " restart the node, and reindex the HNSW indexes of tables that had updates or deletions";
+
+    private Pgvector() {}
+
+    /** Describes the faults, or returns empty if the build has a fixed pgvector or none. Blocks. */
+    public static Optional<String> faults(AddedBuild build, OsUser user) throws IOException {
+        if (!build.extensions().contains("vector")) {
+            return Optional.empty();
+        }
+        Installation installation = Installation.find(build.home(), build.major(), user);
+        Path control =
+                installation.root().resolve(installation.layout().shared()).resolve("extension/vector.control");
+        return faults(Files.readString(control, StandardCharsets.ISO_8859_1));
+    }
+
+    static Optional<String> faults(String control) {
+        Matcher found = VERSION.matcher(control);
+        String version = found.find() ? found.group(1) : "0";
+        if (!isBefore(version, SAFE_VACUUM)) {
+            return Optional.empty();
+        }
+        String vacuum = "in pgvector " + version + ", VACUUM can corrupt an HNSW index";
+        return Optional.of(
+                isBefore(version, SAFE_PARALLEL_BUILDS)
+                        ? vacuum + ", and parallel builds are unsafe (CVE-2026-3172), so SPG99 builds the indexes of"
+                                + " a table that has an HNSW index without parallel workers"
+                        : vacuum);
+    }
+
+    private static boolean isBefore(String version, String other) {
+        return Arrays.compare(numbers(version), numbers(other)) < 0;
+    }
+
+    private static int[] numbers(String version) {
+        return Stream.of(version.split("\\.")).mapToInt(Integer::parseInt).toArray();
+    }
+}

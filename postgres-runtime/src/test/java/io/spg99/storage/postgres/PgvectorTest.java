@@ -1,0 +1,28 @@
+package io.spg99.storage.postgres;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PgvectorTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.7.4, true, true",
+        "0.8.1, true, true",
+        "0.8.2, false, true",
+        "0.8.3, false, false",
+        "0.8.10, false, false",
+        "0.10.0, false, false",
+        "1.0, false, false",
+        "unknown, true, true"
+    })
+    void givenAVersion_thenItsFaultsAreNamed(String version, boolean builds, boolean vacuum) {
+        String faults = Pgvector.faults("comment = 'version 9.9'\ndefault_version = '" + version + "'\n")
+                .orElse("");
+
+        assertEquals(builds, faults.contains("without parallel workers"), faults);
+        assertEquals(vacuum, faults.contains("VACUUM"), faults);
+    }
+}

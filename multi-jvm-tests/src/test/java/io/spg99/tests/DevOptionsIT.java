@@ -160,6 +160,22 @@ class DevOptionsIT {
         }
     }
 
+    @Test
+    void givenDatabasesOfAnotherArchitecture_whenStarted_thenItIsRefusedUnlessTheSettingAllowsIt() throws Exception {
+        Path data = directory.resolve("data");
+        DevProcess.start(data).close();
+        Path record = data.resolve("objects/images/architecture");
+        Files.writeString(record, Files.readString(record).startsWith("arm64") ? "x86-64\n" : "arm64\n");
+
+        Exit exit = Exit.of(DevProcess.launch(data));
+
+        assertEquals(1, exit.code(), exit.output());
+        assertTrue(exit.output().contains("spg99: this machine is "), exit.output());
+        try (DevProcess dev = DevProcess.start(data, "-Dspg99.compute.postgres.any-architecture=true")) {
+            connect(dev);
+        }
+    }
+
     /** It passes every check of its files, and fails only when the base image is made. */
     @Test
     void givenAnInstalledPostgresThatDoesNotWork_whenStarted_thenTheStartEndsWithTheReason() throws Exception {

@@ -11,6 +11,7 @@ import io.spg99.compute.generation.CommitLatency;
 import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
+import io.spg99.compute.image.PlatformArchitecture;
 import io.spg99.compute.limit.LimitCounters;
 import io.spg99.storage.object.ObjectStore;
 import io.spg99.storage.pageserver.ReceptionistPageservers;
@@ -124,6 +125,7 @@ final class NodeResources implements AutoCloseable {
             resources.add(closeable);
         }
         requireCurrentRecovery(settings, config, objects);
+        requireSameArchitecture(config, objects);
         BaseImages images =
                 new BaseImages(builds, user, objects, settings.postgres().resolve("images"));
         resources.add(images);
@@ -191,6 +193,20 @@ final class NodeResources implements AutoCloseable {
                     });
         } catch (IOException e) {
             LOG.info("cannot read the number of the platform's latest recovery: {}", e.getMessage());
+        }
+    }
+
+    /** A node may start while object storage is away, so it then goes without this check. */
+    private static void requireSameArchitecture(Config config, ObjectStore objects) {
+        if (config.getBoolean(PlatformArchitecture.SETTING)) {
+            return;
+        }
+        try {
+            PlatformArchitecture.mismatch(objects).ifPresent(why -> {
+                throw new UserError(why);
+            });
+        } catch (IOException e) {
+            LOG.info("cannot read the CPU architecture of the platform's databases: {}", e.getMessage());
         }
     }
 

@@ -95,6 +95,8 @@ class MaskedBranchIT {
                         "seeded",
                         "full",
                         "full-masked",
+                        "scheduled",
+                        "scheduled-masked",
                         "published",
                         "published-masked")
                 .forEach(new Cli(dev)::delete);
@@ -235,6 +237,23 @@ class MaskedBranchIT {
         branches.request("enlarged", Map.of("database", "full", "prepare", "INSERT INTO note TABLE note"));
 
         assertHas("exceeds the storage limit: the branch would have", branches.failure("enlarged"));
+    }
+
+    @Test
+    void givenARunOfAJobThatQuotesARow_whenAScriptMasksTheRow_thenTheJobStaysAndItsRunIsGone() throws Exception {
+        branches.createEmpty("scheduled");
+        branches.execute("scheduled", """
+                CREATE EXTENSION pg_cron;
+                CREATE TABLE person AS SELECT 'private' AS email;
+                SELECT cron.schedule('0 3 1 1 *', 'SELECT email::int FROM person');
+                INSERT INTO cron.job_run_details (jobid, username, status, return_message)
+                SELECT 1, current_user, 'failed', email FROM person""");
+
+        branches.create(
+                "scheduled-masked", Map.of("database", "scheduled", "prepare", "UPDATE person SET email = 'masked'"));
+
+        assertEquals("0", branches.text("scheduled-masked", "SELECT count(*) FROM cron.job_run_details"));
+        assertEquals("1", branches.text("scheduled-masked", "SELECT count(*) FROM cron.job"));
     }
 
     @Test

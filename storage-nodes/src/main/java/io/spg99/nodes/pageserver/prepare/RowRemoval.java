@@ -7,14 +7,16 @@ import java.util.List;
 /** Empties a schema-only branch. The tables of extensions keep their rows. All but pg_cron's belong to the superuser. */
 final class RowRemoval {
 
-    /** The runs of jobs are removed, because their error messages can quote rows. */
     private static final String OF_CRON = """
-            (c.relname <> 'job_run_details' AND c.oid IN (
+            c.oid IN (
                 SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
-                WHERE classid = 'pg_class'::regclass AND deptype = 'e' AND extname = 'pg_cron'))""";
+                WHERE classid = 'pg_class'::regclass AND deptype = 'e' AND extname = 'pg_cron')""";
+
+    /** The jobs stay. Their runs do not, because the message of a failed run can quote rows. */
+    private static final String JOBS = "(c.relname <> 'job_run_details' AND " + OF_CRON + ")";
 
     private static final String OF_TENANT =
-            "relpersistence <> 't' AND relowner NOT IN (SELECT oid FROM pg_authid WHERE rolsuper) AND NOT " + OF_CRON;
+            "relpersistence <> 't' AND relowner NOT IN (SELECT oid FROM pg_authid WHERE rolsuper) AND NOT " + JOBS;
 
     /** A partitioned table must be named for its foreign keys. It has none if a partition is on another server. */
     private static final String TABLES = """

@@ -8,6 +8,7 @@ import static io.spg99.lifecycle.catalog.Queries.update;
 import io.spg99.lifecycle.model.DatabaseChange;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.Operation;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -81,9 +82,14 @@ public final class EventRows {
         return sql.one("SELECT coalesce(max(id), 0) FROM catalog.event", NUMBER);
     }
 
-    /** Number of the last one before {@code since}. */
+    /**
+     * Returns the number after which all events from {@code since} on follow. A wrong clock can date an event back or
+     * ahead, so this looks for the first one between that time and the present.
+     */
     public CompletionStage<Long> lastBefore(Instant since) {
-        return sql.one("SELECT coalesce(max(id), 0) FROM catalog.event WHERE at < ?", NUMBER, since);
+        String select = "SELECT coalesce((SELECT min(id) - 1 FROM catalog.event WHERE at BETWEEN ? AND ?), max(id), 0)"
+                + " FROM catalog.event";
+        return sql.one(select, NUMBER, since, ClusterClock.now().plus(ClusterClock.TOLERANCE));
     }
 
     /** Returns why the last database with this name or id was deleted, if that happened within the last hour. */

@@ -6,6 +6,7 @@ import static io.spg99.lifecycle.catalog.Queries.update;
 
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.TenantLog;
+import io.spg99.storage.time.ClusterClock;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -177,11 +178,18 @@ public final class LogRows {
         return sql.first(select, row -> row(row).line().message(), databaseId, code);
     }
 
-    /** Number of the last line before a time; without one, of the newest; zero if there is none. */
+    /**
+     * Returns the number after which all lines from a time on follow, by the rule of {@link EventRows#lastBefore}.
+     * Without a time, it returns the number of the newest line, or zero.
+     */
     public CompletionStage<Long> last(String databaseId, Optional<Instant> before) {
-        Conditions wanted = new Conditions().and("database_id = ?", databaseId).andIfPresent("at < ?", before);
-        String select = "SELECT id FROM catalog.log_line" + wanted.where() + " ORDER BY id DESC LIMIT 1";
-        return sql.first(select, NUMBER, wanted.values()).thenApply(id -> id.orElse(0L));
+        String lines = " FROM catalog.log_line WHERE database_id = ?";
+        if (before.isEmpty()) {
+            return sql.one("SELECT coalesce(max(id), 0)" + lines, NUMBER, databaseId);
+        }
+        String select = "SELECT coalesce((SELECT min(id) - 1" + lines + " AND at BETWEEN ? AND ?), max(id), 0)" + lines;
+        Instant present = ClusterClock.now().plus(ClusterClock.TOLERANCE);
+        return sql.one(select, NUMBER, databaseId, before.get(), present, databaseId);
     }
 
     private static Row row(ResultSet row) throws SQLException {

@@ -913,6 +913,20 @@ class CatalogTest {
     }
 
     @Test
+    void givenEventsWithDatesOfAWrongClock_whenTheRecentOnesAreAskedFor_thenTheyBeginAtTheFirstRecentOne() {
+        Instant now = Instant.now();
+        List<Long> numbers = new ArrayList<>();
+        for (int minutes : List.of(9000, -300, -30, -180, -1)) {
+            Instant at = now.plus(Duration.ofMinutes(minutes));
+            get(catalog.events().add(new DatabaseChange(at, "state", "id", "demo", "app", "ready", "stopping", "")));
+            numbers.add(get(catalog.events().last()));
+        }
+
+        assertEquals(numbers.get(1), get(catalog.events().lastBefore(now.minus(Duration.ofHours(1)))));
+        assertEquals(numbers.getLast(), get(catalog.events().lastBefore(now)));
+    }
+
+    @Test
     void givenARowOfAReleaseWithoutHistories_thenItHasTheDefaults() throws SQLException {
         Tenant tenant = get(catalog.tenants().create("demo")).tenant();
         DatabaseSpec spec = spec(tenant, "app");

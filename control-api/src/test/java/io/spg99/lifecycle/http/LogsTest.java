@@ -95,6 +95,18 @@ class LogsTest {
     }
 
     @Test
+    void givenALineThatAWrongClockHasDatedBack_whenRecentLinesAreFollowed_thenThoseBeforeItCome() throws Exception {
+        String id = database("dated");
+        log(id, line(-9, "old"), line(1, "recent"), line(-9000, "dated back"), line(2, "newest"));
+        Iterator<JsonNode> all = follow(path("dated") + "?follow=true&since=" + NOON.minusSeconds(9000));
+        IntStream.range(0, 4).forEach(i -> all.next());
+
+        Iterator<JsonNode> followed = follow(path("dated") + "?follow=true&since=" + NOON);
+
+        assertEquals("recent", followed.next().path("message").asText());
+    }
+
+    @Test
     void givenLinesAboutSlowedWrites_thenTheDatabaseShowsTheNewestOfThePlatform() throws Exception {
         String id = database("slowed");
         assertEquals("", api.get("/v2/tenants/acme/dbs/slowed").text("writes_slowed"));

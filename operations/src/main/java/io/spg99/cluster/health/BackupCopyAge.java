@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.spg99.cluster.files.LastCopyFile;
 import io.spg99.lifecycle.http.Health.Kind;
+import io.spg99.storage.time.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -22,6 +23,10 @@ final class BackupCopyAge {
      * @param moment the copy has every commit of every database up to here
      */
     record Copy(String node, Instant moment) {
+
+        boolean isDatedAhead(Instant now) {
+            return ClusterClock.isAhead(moment, now);
+        }
 
         long ageSeconds(Instant now) {
             return Math.max(0, Duration.between(moment, now).toSeconds());
@@ -44,15 +49,18 @@ final class BackupCopyAge {
                 .max(Comparator.comparing(Copy::moment));
     }
 
-    /** Sets the metric, and returns a fault if the copy is too old. */
+    /** Sets the metric, and returns a fault if the copy is too old or its age is unknown. */
     Optional<Fault> judge(Optional<Copy> newest, Instant now) {
         gauge.set(newest.map(copy -> Map.of(Tags.empty(), copy.ageSeconds(now))).orElse(Map.of()));
-        return newest.filter(copy -> copy.moment().plus(limit).isBefore(now))
+        return newest.filter(copy ->
+                        copy.isDatedAhead(now) || copy.moment().plus(limit).isBefore(now))
                 .map(copy -> new Fault(
                         Kind.BACKUP_COPY,
                         copy.node(),
                         "",
-                        "the copy of the bucket has all commits only up to "
+                        (copy.isDatedAhead(now)
+                                        ? "the copy of the bucket has an unknown age, because a wrong clock has dated it "
+                                        : "the copy of the bucket has all commits only up to ")
                                 + copy.moment().truncatedTo(ChronoUnit.SECONDS),
                         ("run 'spg99 backup copy' on %s, and read its output; if you no longer make copies, delete %s"
                                         + " from the data directory there")

@@ -69,6 +69,16 @@ class BackupCopyAgeTest {
     }
 
     @Test
+    void givenACopyThatAWrongClockHasDatedAhead_thenItDoesNotCountAsFresh() {
+        Optional<BackupCopyAge.Copy> copy = BackupCopyAge.newest(Stream.of(report("db1", BEGAN)));
+
+        assertEquals(Optional.empty(), age.judge(copy, BEGAN.minusSeconds(5)));
+        Fault fault = age.judge(copy, BEGAN.minus(LIMIT)).orElseThrow();
+
+        assertEquals("backup_copy db1", fault.kind().word() + " " + fault.node());
+    }
+
+    @Test
     void givenADataDirectory_thenItKeepsTheTimeAndDamageCountsAsAnOldCopy(@TempDir Path data) throws IOException {
         assertFalse(LastCopyFile.write(data, BEGAN));
         assertEquals(Optional.empty(), LastCopyFile.read(data));

@@ -102,7 +102,7 @@ record Report(Survey survey, List<Assessment> databases, Map<String, Outlook> ou
                         .map(loss -> "  %s: %s".formatted(database.name(), loss.message())))
                 .toList();
         if (!losses.isEmpty()) {
-            say.accept("A recovery has these effects on logical replication:");
+            say.accept("A recovery has these effects:");
             losses.forEach(say);
             say.accept("");
         }

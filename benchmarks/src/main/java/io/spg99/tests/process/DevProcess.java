@@ -200,6 +200,11 @@ public final class DevProcess implements AutoCloseable {
         if (process.isAlive()) {
             stop();
         }
+        try {
+            NodeLogs.keep(data.resolve("..").normalize(), String.valueOf(data.getFileName()), data);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** A directory under the system's temporary one that PostgreSQL's user can reach. */

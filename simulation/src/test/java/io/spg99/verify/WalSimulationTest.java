@@ -18,10 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Rules W1 to W6 under many orders of events; see docs/internals/simulation.md. */
 class WalSimulationTest {
 
-    /**
-     * Some deliberate bugs of docs/internals/simulation.md need thousands of seeds. CI runs fewer while the simulated code
-     * is unchanged.
-     */
+    /** Some deliberate bugs of docs/internals/simulation.md need thousands of seeds. */
     private static final long SEEDS = Long.getLong("spg99.wal.seeds", 5_000);
 
     @BeforeAll

@@ -37,6 +37,12 @@ public final class IdentitySocketFactory extends WrappedFactory {
                 .getSocketFactory();
     }
 
+    /** TLS keeps its session tickets by address, and PgJDBC passes the same one for every server. */
+    @Override
+    public Socket createSocket(Socket plain, String host, int port, boolean closesPlain) throws IOException {
+        return super.createSocket(plain, plain.getInetAddress().getHostAddress(), plain.getPort(), closesPlain);
+    }
+
     static void set(Properties properties, TlsIdentity identity) {
         PGProperty.SSL_MODE.set(properties, "verify-ca");
         PGProperty.SSL_FACTORY.set(properties, IdentitySocketFactory.class.getName());

@@ -4,6 +4,8 @@ import io.spg99.storage.machine.OwnAddresses;
 import io.spg99.storage.socket.SocketSecret;
 import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -79,16 +81,16 @@ public final class PgReplicationConnection implements ReplicationConnection {
             PGProperty.SOCKET_FACTORY_ARG.set(properties, unixSocket.get().toString());
         } else {
             IdentitySocketFactory.set(properties, target.identity());
+            TappedSocketFactory.redirectTo(new InetSocketAddress(target.host(), target.port()));
         }
         PGProperty.CONNECT_TIMEOUT.set(properties, seconds(target.connectTimeout()));
         PGProperty.SOCKET_TIMEOUT.set(properties, seconds(target.silence()));
         PGProperty.SOCKET_FACTORY.set(properties, TappedSocketFactory.class.getName());
-        String host = target.host().contains(":") ? "[" + target.host() + "]" : target.host();
-        // PgJDBC remembers every address for good, and each generation has a new port. A Unix socket needs no address.
-        String address = unixSocket.isPresent() ? "localhost" : host + ":" + target.port();
         String where = "host=" + target.host() + " port=" + target.port();
         try {
-            Connection opened = DRIVER.connect("jdbc:postgresql://" + address + "/wal", properties);
+            // PgJDBC never forgets an address, and each generation has a new port. So only the socket knows the real
+            // one.
+            Connection opened = DRIVER.connect("jdbc:postgresql://localhost/wal", properties);
             Socket socket = TappedSocketFactory.take();
             if (opened == null || socket == null) {
                 throw new ReplicationException("PgJDBC made no connection: " + where);
@@ -96,7 +98,11 @@ public final class PgReplicationConnection implements ReplicationConnection {
             return new PgReplicationConnection(opened.unwrap(PgConnection.class), socket, fence);
         } catch (SQLException e) {
             closeQuietly(TappedSocketFactory.take());
-            throw new ReplicationException("cannot connect: " + where, e);
+            // PgJDBC's message for a refused connection has the address of the URL.
+            SQLException cause = e.getCause() instanceof ConnectException refused
+                    ? new SQLException(refused.getMessage(), e.getSQLState(), refused)
+                    : e;
+            throw new ReplicationException("cannot connect: " + where, cause);
         }
     }
 

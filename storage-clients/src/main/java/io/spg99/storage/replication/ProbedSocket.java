@@ -5,12 +5,29 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.net.SocketException;
+import org.jspecify.annotations.Nullable;
 
 /** A TCP socket that answers PgJDBC's look for more ({@link UnixSocket#PROBE_MILLIS}) at once. */
 final class ProbedSocket extends Socket {
 
+    private final @Nullable SocketAddress server;
     private volatile int timeoutMillis;
+
+    ProbedSocket() {
+        this(null);
+    }
+
+    /** @param server replaces the address that {@link #connect} gets, unless it is null */
+    ProbedSocket(@Nullable SocketAddress server) {
+        this.server = server;
+    }
+
+    @Override
+    public void connect(SocketAddress address, int millis) throws IOException {
+        super.connect(server == null ? address : server, millis);
+    }
 
     @Override
     public void setSoTimeout(int millis) throws SocketException {

@@ -4,6 +4,7 @@ import io.spg99.storage.socket.JdbcSocketFactory;
 import io.spg99.storage.socket.UnixSocket;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +16,8 @@ public final class TappedSocketFactory extends JdbcSocketFactory {
 
     private static final ThreadLocal<@Nullable Socket> LAST = new ThreadLocal<>();
 
+    private static final ThreadLocal<@Nullable SocketAddress> SERVER = new ThreadLocal<>();
+
     private final @Nullable Path path;
 
     /** @param path of a Unix socket, or null: PgJDBC's {@code socketFactoryArg} */
@@ -22,16 +25,22 @@ public final class TappedSocketFactory extends JdbcSocketFactory {
         this.path = path == null ? null : Path.of(path);
     }
 
-    /** The socket that this thread made last, once. */
+    /** Until {@link #take}, this thread's TCP sockets connect to this server, whatever address PgJDBC gives them. */
+    static void redirectTo(SocketAddress server) {
+        SERVER.set(server);
+    }
+
+    /** Returns the socket that this thread made last, and forgets it. */
     static @Nullable Socket take() {
         Socket socket = LAST.get();
         LAST.remove();
+        SERVER.remove();
         return socket;
     }
 
     @Override
     public Socket createSocket() throws IOException {
-        Socket socket = path == null ? new ProbedSocket() : new UnixSocket(path);
+        Socket socket = path == null ? new ProbedSocket(SERVER.get()) : new UnixSocket(path);
         LAST.set(socket);
         return socket;
     }

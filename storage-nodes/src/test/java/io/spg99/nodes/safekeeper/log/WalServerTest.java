@@ -31,7 +31,9 @@ import io.spg99.testing.rules.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
@@ -54,6 +56,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.postgresql.hostchooser.GlobalHostStatusTracker;
+import org.postgresql.util.HostSpec;
 import org.slf4j.LoggerFactory;
 
 /** Who may read how much (W4), and what a server does with nonsense. */
@@ -313,6 +317,34 @@ class WalServerTest {
         served.quorum(wal.end());
 
         assertArrayEquals(expected(middle, wal.end()), rest.get(HANG_SECONDS, TimeUnit.SECONDS));
+    }
+
+    /** Each generation has a new port, and each pod a new address, so PgJDBC's list of servers would grow for years. */
+    @Test
+    void givenAServerOverTcp_whenItWasRead_thenPgJdbcDoesNotRememberIt() throws Exception {
+        open(onPort(server.port()), TlsIdentity.SAFEKEEPER).close();
+
+        Field known = GlobalHostStatusTracker.class.getDeclaredField("hostStatusMap");
+        known.setAccessible(true);
+        assertFalse(((Map<?, ?>) known.get(null)).containsKey(new HostSpec("127.0.0.1", server.port())));
+    }
+
+    @Test
+    void givenAPortWithoutAServer_whenConnecting_thenTheErrorNamesOnlyThatAddress() throws Exception {
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            int port = reserved.getLocalPort();
+
+            String error = assertThrows(ReplicationException.class, () -> open(onPort(port), TlsIdentity.SAFEKEEPER))
+                    .toString();
+
+            assertTrue(error.contains("host=127.0.0.1 port=" + port), error);
+            assertFalse(error.contains("localhost"), error);
+        }
+    }
+
+    private static WalSource onPort(int port) {
+        return new WalSource(SafekeeperId.ALL.getFirst(), "127.0.0.1", port);
     }
 
     @Test

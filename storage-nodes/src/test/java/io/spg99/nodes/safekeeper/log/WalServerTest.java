@@ -332,7 +332,7 @@ class WalServerTest {
     @Test
     void givenAPortWithoutAServer_whenConnecting_thenTheErrorNamesOnlyThatAddress() throws Exception {
         try (Socket reserved = new Socket()) {
-            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            reserved.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
             int port = reserved.getLocalPort();
 
             String error = assertThrows(ReplicationException.class, () -> open(onPort(port), TlsIdentity.SAFEKEEPER))

@@ -13,7 +13,10 @@ import java.util.Set;
 /** The findings that a server and a dump file have in common. Each method returns none if there is nothing to say. */
 public final class Findings {
 
-    private static final Set<String> CODE_POINT_ORDER = Set.of("C", "POSIX", "C.UTF-8", "C.utf8", "PG_UNICODE_FAST");
+    /** This locale sorts by code point, but changes the case of letters as ICU does. No setting has both properties. */
+    private static final String UNICODE_FAST = "PG_UNICODE_FAST";
+
+    private static final Set<String> CODE_POINT_ORDER = Set.of("C", "POSIX", "C.UTF-8", "C.utf8", UNICODE_FAST);
 
     private Findings() {}
 
@@ -45,6 +48,16 @@ public final class Findings {
      * @param target the new database's setting {@code locale}
      */
     static List<Finding> sortOrder(String source, String target) {
+        if (source.equals(UNICODE_FAST)) {
+            return List.of(new Finding(
+                    WARNING,
+                    "collation",
+                    "The source has the locale %s, which no database here can have. The new one has %s."
+                            .formatted(source, target),
+                    "With --locale C.UTF-8, the sort order stays, but upper, lower and regular expressions treat some"
+                            + " characters differently: upper('ß') is not SS. With --locale und, it is SS, but a comes"
+                            + " before B. On PostgreSQL 18, a column keeps both rules with COLLATE pg_unicode_fast."));
+        }
         Optional<String> same = locale(source);
         if (same.equals(Optional.of(target))) {
             return List.of();

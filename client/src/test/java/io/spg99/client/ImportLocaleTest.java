@@ -1,0 +1,30 @@
+package io.spg99.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.client.FakePlatform.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** An import from a source whose locale no new database can have. */
+class ImportLocaleTest {
+
+    @Test
+    void givenUnicodeFast_thenTheImportNamesIt(@TempDir Path directory) throws IOException {
+        String dump = Files.writeString(directory.resolve("shop.sql"), """
+                        CREATE DATABASE shop WITH LOCALE_PROVIDER = builtin LOCALE = 'C' BUILTIN_LOCALE = 'PG_UNICODE_FAST';
+                        """).toString();
+        try (FakePlatform platform = new FakePlatform()) {
+            platform.add("acme");
+
+            Outcome checked = platform.run("db", "import", "acme/shop", "--from", dump, "--check");
+
+            assertEquals(0, checked.exitCode(), checked.err());
+            assertTrue(checked.out().contains("The source has the locale PG_UNICODE_FAST"), checked.out());
+        }
+    }
+}

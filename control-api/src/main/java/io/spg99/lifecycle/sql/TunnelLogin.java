@@ -186,15 +186,16 @@ final class TunnelLogin extends GraphStage<BidiShape<ByteString, ByteString, Byt
                                     out -> ClientMessages.cancelRequest(out, cancel.processId(), cancel.secretKey())));
                 }
                 case StartupPacket.UnsupportedVersion version ->
-                    refuse(new SqlError("0A000", "unsupported frontend protocol: server supports 3.0 to 3.0"));
+                    refuse(new SqlError("0A000", "unsupported frontend protocol: server supports 3.0 to 3.2"));
                 case StartupPacket.Startup startup -> {
                     phase = Phase.PASSWORD;
                     Map<String, String> parameters = new LinkedHashMap<>(startup.parameters());
                     parameters.putAll(added);
                     emit(toGateway, GatewayConnector.bytes(out -> ClientMessages.startup(out, parameters)));
                     emit(toClient, GatewayConnector.bytes(out -> {
-                        if (startup.minor() > 0 || !startup.protocolOptions().isEmpty()) {
-                            ServerMessages.negotiateProtocolVersion(out, startup.protocolOptions());
+                        if (!startup.hasKnownVersion()
+                                || !startup.protocolOptions().isEmpty()) {
+                            ServerMessages.negotiateProtocolVersion(out, startup.minor(), startup.protocolOptions());
                         }
                         ServerMessages.authenticationCleartextPassword(out);
                     }));

@@ -92,7 +92,7 @@ final class StartupHandler extends ByteToMessageDecoder {
                 connection.fatal(new SqlError(
                         "0A000",
                         "unsupported frontend protocol " + version.major() + "." + version.minor()
-                                + ": server supports 3.0 to 3.0"));
+                                + ": server supports 3.0 to 3.2"));
             case StartupPacket.Startup startup -> onStartup(ctx, startup);
         }
     }
@@ -151,8 +151,8 @@ final class StartupHandler extends ByteToMessageDecoder {
                             client -> connection.remote = new InetSocketAddress(client, 0), () -> options.add(option));
         }
         connection.fromApi = mark.filter(known -> known.matches(options)).isPresent();
-        if (!connection.fromApi && (startup.minor() > 0 || !options.isEmpty())) {
-            connection.send(out -> ServerMessages.negotiateProtocolVersion(out, options));
+        if (!connection.fromApi && (!startup.hasKnownVersion() || !options.isEmpty())) {
+            connection.send(out -> ServerMessages.negotiateProtocolVersion(out, startup.minor(), options));
         }
         LoginHandler login = new LoginHandler(connection, startup.parameters());
         ctx.pipeline().replace(this, "login", login);

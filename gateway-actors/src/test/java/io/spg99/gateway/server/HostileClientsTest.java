@@ -269,15 +269,30 @@ class HostileClientsTest {
         try (RawClient client = raw()) {
             assertEquals('N', client.packet(80877104).answer());
             assertEquals('S', client.sslRequest().answer());
-            client.startTls().startup(VERSION_3 + 2, Map.of("user", TestPostgres.USER, "_pq_.option", "1"));
+            client.startTls().startup(VERSION_3 + 9, Map.of("user", TestPostgres.USER, "_pq_.option", "1"));
             String negotiation = client.message();
-            assertEquals("v\n\u0003\n\n\n\n\n\u0001_pq_.option\n", negotiation);
+            assertEquals("v\n\u0003\n\u0002\n\n\n\u0001_pq_.option\n", negotiation);
             assertEquals("R\n\n\n\nSCRAM-SHA-256-PLUS\nSCRAM-SHA-256\n\n", client.message());
         }
         try (RawClient client = raw()) {
             client.sslRequest().answer();
             String answer = client.startTls().startup(2 << 16, PARAMETERS).message();
             assertTrue(answer.contains("C0A000\nMunsupported frontend protocol 2.0"), answer);
+        }
+    }
+
+    @Test
+    void givenAKnownProtocol_thenTheClientKeepsIt() throws Exception {
+        start("");
+        try (RawClient client = raw()) {
+            client.sslRequest().answer();
+            String answer = client.startTls().startup(VERSION_3 + 2, PARAMETERS).message();
+            assertTrue(answer.startsWith("R"), answer);
+        }
+        try (RawClient client = raw()) {
+            client.sslRequest().answer();
+            client.startTls().startup(VERSION_3, Map.of("user", TestPostgres.USER, "_pq_.option", "1"));
+            assertEquals("v\n\u0003\n\n\n\n\n\u0001_pq_.option\n", client.message());
         }
     }
 

@@ -3,8 +3,14 @@ package io.spg99.gateway.wire;
 /** Constants of the protocol (PostgreSQL documentation, "Frontend/Backend Protocol", "Message Formats"). */
 public final class Protocol {
 
-    /** Protocol 3.0, the only one spoken to clients and to backends. */
+    /** Protocol 3.0, the only one spoken to backends. */
     public static final int VERSION_3_0 = 3 << 16;
+
+    /**
+     * Clients can also use 3.2. Its only change is that a cancel key may have 4 to 256 bytes instead of 4, so the messages
+     * of 3.0 are valid in it.
+     */
+    static final int NEWEST_MINOR = 2;
 
     static final int MAJOR = 3;
 

@@ -75,10 +75,19 @@ public final class ServerMessages {
         end(out, start);
     }
 
-    /** @param unknownOptions names of the {@code _pq_.} parameters that are not supported */
+    /** Names protocol 3.0. */
     public static void negotiateProtocolVersion(ByteBuf out, List<String> unknownOptions) {
+        negotiateProtocolVersion(out, 0, unknownOptions);
+    }
+
+    /**
+     * @param minor the minor version that the client has asked for
+     * @param unknownOptions names of the {@code _pq_.} parameters that are not supported
+     */
+    public static void negotiateProtocolVersion(ByteBuf out, int minor, List<String> unknownOptions) {
         int start = begin(out, Protocol.NEGOTIATE_PROTOCOL_VERSION);
-        out.writeInt(Protocol.VERSION_3_0).writeInt(unknownOptions.size());
+        out.writeInt(Protocol.VERSION_3_0 | Math.min(minor, Protocol.NEWEST_MINOR))
+                .writeInt(unknownOptions.size());
         unknownOptions.forEach(name -> string(out, name));
         end(out, start);
     }

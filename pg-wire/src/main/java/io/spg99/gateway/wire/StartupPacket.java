@@ -29,5 +29,10 @@ public sealed interface StartupPacket {
      * @param parameters     in the client's order, without the {@code _pq_.} ones
      * @param protocolOptions names of the {@code _pq_.} parameters; none is known here
      */
-    record Startup(int minor, Map<String, String> parameters, List<String> protocolOptions) implements StartupPacket {}
+    record Startup(int minor, Map<String, String> parameters, List<String> protocolOptions) implements StartupPacket {
+
+        public boolean hasKnownVersion() {
+            return minor <= Protocol.NEWEST_MINOR;
+        }
+    }
 }

@@ -1,4 +1,4 @@
-/** PostgreSQL's frontend/backend protocol 3.0, pure: bytes in, messages or verdicts out. No I/O, no channels. */
+/** PostgreSQL's frontend/backend protocol 3, pure: bytes in, messages or verdicts out. No I/O, no channels. */
 @NullMarked
 package io.spg99.gateway.wire;
 

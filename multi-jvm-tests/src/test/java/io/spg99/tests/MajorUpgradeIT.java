@@ -53,7 +53,6 @@ class MajorUpgradeIT {
             CREATE TABLE item_0 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (fillfactor = 20);
             CREATE TABLE item_1 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (fillfactor = 20);
             INSERT INTO item (n, hash) SELECT 0, sha512(i::text::bytea) FROM generate_series(1, 20000) i;
-            SELECT setval('item_id_seq', 30000);
             CREATE TABLE note (title text PRIMARY KEY, body text, embedding vector(2));
             INSERT INTO note SELECT 'Zebra', string_agg(md5(i::text), ' '), '[9,9]' FROM generate_series(1, 2000) i;
             INSERT INTO note VALUES ('apple', 'ΟΔΟΣ', '[3,4]');
@@ -96,13 +95,17 @@ class MajorUpgradeIT {
     @Test
     void anUpgradeAndItsRehearsalKeepEverything_alsoAfterACollectionAPurgeAndARecovery() throws Exception {
         createShop();
-        String dump = dump("shop");
+        String earlier = dump("shop");
         SnapshotStore onSeventeen = snapshots("shop");
         BucketRecovery.branch(dev, "shop", "older");
+        String dump;
         try (Ledger ledger = ledger()) {
             JsonNode before = view("shop");
             branch("trial", "{\"database\": \"shop\"}, \"postgres_version\": 18");
             assertEquals(before.path("generation"), view("shop").path("generation"), "the parent was not disturbed");
+            // The WAL now has a later value of the sequence than the writer has.
+            sql("shop", "INSERT INTO item (n) VALUES (0)");
+            dump = dump("shop");
 
             long mark = ledger.mark();
             JsonNode operation = awaitSuccess(requestUpgrade());
@@ -138,11 +141,11 @@ class MajorUpgradeIT {
                 () -> dev.api().get(DATABASES + "/shop").status() == 404
                         && onSeventeen.names().isEmpty());
         collect("trial");
-        assertWhole("trial", 18, dump);
+        assertWhole("trial", 18, earlier);
 
         recoverFromACopy();
-        assertWhole("older", 17, dump);
-        assertWhole("trial", 18, dump);
+        assertWhole("older", 17, earlier);
+        assertWhole("trial", 18, earlier);
         assertWhole("newer", 18, dump);
     }
 

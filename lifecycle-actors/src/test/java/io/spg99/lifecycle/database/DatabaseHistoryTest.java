@@ -723,8 +723,8 @@ class DatabaseHistoryTest {
         world.database.tell(
                 new Database.Restore(new Copy(Samples.SOURCE, true, Optional.of("bundled")), world.replies.getRef()));
         world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
-        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
-        world.ended(2, "killed");
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "stopped");
         world.say(PoolsEvent.Demand.INSTANCE);
         promise(world, 3);
         archive(END);
@@ -758,8 +758,8 @@ class DatabaseHistoryTest {
     private static void endWriterForMove(World world, boolean lost) {
         changeGroup(world, SafekeeperGroup.FIRST, SECOND, lost);
         world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
-        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
-        world.ended(2, "killed");
+        world.generation.expectMessage(lost ? GenerationCommand.Kill.INSTANCE : GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "ended");
     }
 
     private static Replacement.Kind awaitReplacement(World world) {

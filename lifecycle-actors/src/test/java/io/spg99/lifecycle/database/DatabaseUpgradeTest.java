@@ -93,8 +93,8 @@ class DatabaseUpgradeTest {
 
         assertInstanceOf(DatabaseReply.Accepted.class, move(world, BUILD));
         world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
-        world.generation.expectMessage(GenerationCommand.Kill.INSTANCE);
-        world.ended(2, "killed");
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "stopped");
         world.expectQuorum(QuorumCommand.Prepare.class)
                 .replyTo()
                 .tell(new QuorumReply.Prepared(

@@ -18,6 +18,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.RetryingRequests;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.GenerationEnded;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.StoppingStarted;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.StopCause;
@@ -214,14 +215,28 @@ public final class Stopping {
         }
     }
 
-    /** Ends the writer or its start, if there is one. A handoff that is past its old writer finishes first. */
+    /**
+     * Ends the writer or its start, if there is one. A handoff that is past its old writer finishes first. In a move, so
+     * does a start whose clients are in, because it cannot stop cleanly yet.
+     */
     public Step.Go stopForRestore(Existing database) {
         return switch (database.lifecycle()) {
             case READY ->
                 database.scaleState().pastTheWriter() ? Step.NOTHING : stopWriter(database, StopCause.RESTORE);
-            case BOOTING -> cancelBoot(database, StopCause.RESTORE);
+            case BOOTING ->
+                movesCleanly(database) && boot.clientsAreIn() ? Step.NOTHING : cancelBoot(database, StopCause.RESTORE);
             case ABSENT, CREATING, STOPPED, STOPPING, ERROR, DELETING, DELETED -> Step.NOTHING;
         };
+    }
+
+    /** Only a clean stop logs the exact values of sequences. A lost group could not store them. */
+    private static boolean movesCleanly(Existing database) {
+        return database.timelines()
+                .restoring()
+                .map(RestoreStarted::from)
+                .filter(from -> from.build().isPresent()
+                        || from.groupMove().filter(move -> !move.lost()).isPresent())
+                .isPresent();
     }
 
     /** Ends the writer or its start, if there is one. Returns empty in the moments in which a stop must wait. */
@@ -372,7 +387,7 @@ public final class Stopping {
 
     private void startStopDeadline(StopCause cause) {
         DatabaseTimings timings = actor.timings();
-        Duration limit = cause == StopCause.MOVING ? timings.leaveDeadline() : timings.stopDeadline();
+        Duration limit = clientsWait(cause) ? timings.leaveDeadline() : timings.stopDeadline();
         actor.timers().start(Timer.STOP_DEADLINE, limit);
     }
 
@@ -396,12 +411,12 @@ public final class Stopping {
                     cancelDeferred();
                     pools.tell(gone);
                     maintenance.forget();
-                    if (cause == StopCause.RESTORE) {
+                    if (cause == StopCause.RESTORE && !movesCleanly(database)) {
                         // A clean shutdown would only make clients wait for a state that is being replaced.
                         computes.killWriter();
                         return;
                     }
-                    if (cause != StopCause.MOVING) {
+                    if (!clientsWait(cause)) {
                         maintenance.includeInStop();
                     }
                     computes.tellWriter(GenerationCommand.Stop.INSTANCE);
@@ -433,9 +448,12 @@ public final class Stopping {
 
     private static PoolsCommand writerGone(StopCause cause) {
         return new PoolsCommand.WriterGone(
-                cause == StopCause.MOVING || cause == StopCause.RESTORE
-                        ? LeaseEvent.Reason.WRITER_LOST
-                        : LeaseEvent.Reason.STOPPED);
+                clientsWait(cause) ? LeaseEvent.Reason.WRITER_LOST : LeaseEvent.Reason.STOPPED);
+    }
+
+    /** Returns true if clients wait for another writer after a stop with this cause. */
+    private static boolean clientsWait(StopCause cause) {
+        return cause == StopCause.MOVING || cause == StopCause.RESTORE;
     }
 
     /** Makes the event for the end of the current generation. It also persists the last use and the measures. */

@@ -1,5 +1,6 @@
 package io.spg99.storage.history;
 
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param sharedBytes the size of the layers of other timelines that it uses; an earlier release does not send it
  * @param affectedIndexes after a major upgrade, the first 100 indexes that were not rebuilt although the new version
  *     treats recently assigned letters differently
+ * @param effects what an upgrade or a change of build does to the database's objects
  */
 public record Sealed(
         String image,
@@ -26,12 +28,36 @@ public record Sealed(
         List<String> preparedTransactions,
         long storedBytes,
         Optional<Long> sharedBytes,
-        List<String> affectedIndexes) {
+        List<String> affectedIndexes,
+        List<BuildEffect> effects) {
 
     public Sealed {
         preparedTransactions = List.copyOf(preparedTransactions);
         // An earlier release sends no list.
         affectedIndexes = List.copyOf(Objects.requireNonNullElse(affectedIndexes, List.of()));
+        effects = List.copyOf(Objects.requireNonNullElse(effects, List.of()));
+    }
+
+    /** The seal has found no effects. */
+    public Sealed(
+            String image,
+            TimelineBase base,
+            Lsn cut,
+            Optional<Instant> lastCommitAt,
+            List<String> preparedTransactions,
+            long storedBytes,
+            Optional<Long> sharedBytes,
+            List<String> affectedIndexes) {
+        this(
+                image,
+                base,
+                cut,
+                lastCommitAt,
+                preparedTransactions,
+                storedBytes,
+                sharedBytes,
+                affectedIndexes,
+                List.of());
     }
 
     /** The seal was no upgrade. */
@@ -58,10 +84,24 @@ public record Sealed(
 
     public Sealed withSharedBytes(long bytes) {
         return new Sealed(
-                image, base, cut, lastCommitAt, preparedTransactions, storedBytes, Optional.of(bytes), affectedIndexes);
+                image,
+                base,
+                cut,
+                lastCommitAt,
+                preparedTransactions,
+                storedBytes,
+                Optional.of(bytes),
+                affectedIndexes,
+                effects);
     }
 
     public Sealed withAffectedIndexes(List<String> indexes) {
-        return new Sealed(image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, indexes);
+        return new Sealed(
+                image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, indexes, effects);
+    }
+
+    public Sealed withEffects(List<BuildEffect> found) {
+        return new Sealed(
+                image, base, cut, lastCommitAt, preparedTransactions, storedBytes, sharedBytes, affectedIndexes, found);
     }
 }

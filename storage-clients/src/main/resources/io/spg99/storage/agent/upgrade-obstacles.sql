@@ -34,15 +34,17 @@ SELECT pg_catalog.format('the constraint %I of %s has the name that its column''
 FROM relations JOIN pg_catalog.pg_attribute ON attrelid = oid JOIN pg_catalog.pg_constraint ON conrelid = attrelid
 WHERE attnotnull AND contype = 'c' AND NOT convalidated AND conname = pg_catalog.format('%s_%s_not_null', relname, attname)
 UNION
+SELECT pg_catalog.format('the foreign key %I of %s joins different collations, and one is nondeterministic: give %I the collation %s',
+                         conname, name, own.attname, other.attcollation::pg_catalog.regcollation)
+FROM relations JOIN pg_catalog.pg_constraint ON conrelid = relations.oid AND contype = 'f' AND conparentid = 0
+    CROSS JOIN pg_catalog.generate_subscripts(conkey, 1) AS n
+    JOIN pg_catalog.pg_attribute own ON own.attrelid = conrelid AND own.attnum = conkey[n]
+    JOIN pg_catalog.pg_attribute other ON other.attrelid = confrelid AND other.attnum = confkey[n]
+    JOIN pg_catalog.pg_collation c ON c.oid IN (own.attcollation, other.attcollation) AND NOT collisdeterministic
+WHERE own.attcollation NOT IN (0, other.attcollation) AND other.attcollation <> 0
+UNION
 SELECT 'pg_upgrade skips the tables in the schema binary_upgrade: rename that schema'
 FROM relations WHERE nspname = 'binary_upgrade'
-UNION
-SELECT pg_catalog.format('the view %s depends on pg_stat_statements, whose columns change: drop it, and create it again afterwards', name)
-FROM relations JOIN pg_catalog.pg_rewrite rule ON ev_class = relations.oid
-    JOIN pg_catalog.pg_depend used ON used.classid = rule.tableoid AND used.objid = rule.oid
-    JOIN pg_catalog.pg_class statistics ON used.refclassid = statistics.tableoid AND used.refobjid = statistics.oid
-    JOIN pg_catalog.pg_extension ON extname = statistics.relname AND extnamespace = statistics.relnamespace
-WHERE extname = 'pg_stat_statements' AND statistics.oid <> relations.oid
 UNION
 SELECT pg_catalog.format('the view %s uses %s.%s, which PostgreSQL 18 lacks: change or drop the view',
                          name, attrelid::pg_catalog.regclass, attname)

@@ -5,16 +5,15 @@ import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.nodes.pageserver.prepare.StatementError;
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.BuildEffects;
 import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
-import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -59,11 +58,21 @@ record BuildChange(Connection tenant, String build) {
               AND attgenerated <> 'v'
             GROUP BY 1, 2, 3, 4 ORDER BY 1""";
 
-    /** An index compresses long keys itself, also those that are not compressed in the table. */
+    /**
+     * An index compresses long keys itself, also those that are not compressed in the table. An address, or a number
+     * with a precision, is never long enough.
+     */
     private static final String COMPRESSIBLE_INDEXES = """
-            SELECT indexrelid::regclass::text FROM pg_index JOIN pg_class c ON c.oid = indexrelid
-            WHERE indexrelid >= 16384 AND indisvalid AND relkind = 'i' AND relpersistence <> 't'
-              AND EXISTS (SELECT FROM pg_attribute WHERE attrelid = indexrelid AND attlen = -1)""";
+            SELECT 'rebuilt_index', indexrelid::regclass::text, pg_relation_size(indexrelid)
+            FROM pg_index JOIN pg_class c ON c.oid = indexrelid
+            WHERE indexrelid >= 16384 AND indisvalid AND relkind = 'i' AND relpersistence <> 't' AND EXISTS (
+                SELECT FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+                WHERE attrelid = indexrelid AND attlen = -1 AND typcategory <> 'I'
+                  AND NOT (typcategory = 'N' AND greatest(atttypmod, typtypmod) > 0))""";
+
+    private static final String OUTDATED_COLLATIONS = """
+            SELECT collname FROM pg_collation
+            WHERE collprovider = 'i' AND collversion IS DISTINCT FROM pg_collation_actual_version(oid) LIMIT 1""";
 
     /** ALTER COLLATION would need a statement for each of about 800 collations. */
     private static final String REFRESH_COLLATIONS = """
@@ -97,17 +106,21 @@ record BuildChange(Connection tenant, String build) {
     }
 
     /**
-     * Blocks.
+     * Returns what it has found. Blocks.
      *
+     * @param sameIcu whether both builds are known to have the same version of ICU
      * @param limit for each statement
      * @throws SealRefusedException if the database cannot run on this build
      */
-    static void run(Path socket, String build, Duration limit) throws IOException {
-        refusingErrors(build, () -> {
+    static BuildEffects run(Path socket, String build, boolean sameIcu, Duration limit) throws IOException {
+        return refusingErrors(build, () -> {
             try (Connection tenant = openTenant(socket, limit)) {
                 BuildChange change = new BuildChange(tenant, build);
-                change.requireExtensions();
-                return change.adapt(change.icuIndexes());
+                change.refuseExtensions(column(tenant, MISSING_EXTENSIONS));
+                // An operator may have replaced the old build since the indexes were built.
+                boolean icuChanges =
+                        !sameIcu || !column(tenant, OUTDATED_COLLATIONS).isEmpty();
+                return change.adapt(change.findEffects(false, icuChanges));
             }
         });
     }
@@ -145,33 +158,30 @@ record BuildChange(Connection tenant, String build) {
         return TRANSIENT.stream().anyMatch(Objects.requireNonNullElse(error.getSQLState(), "08")::startsWith);
     }
 
-    void requireExtensions() throws SQLException, SealRefusedException {
-        refuseExtensions(column(tenant, MISSING_EXTENSIONS));
-    }
-
     void refuseExtensions(List<String> missing) throws SealRefusedException {
         refuseIfAny(missing, "the build " + build + " lacks extensions that the database uses (%s): drop them first");
     }
 
-    List<String> icuIndexes() throws SQLException {
-        return column(tenant, ClassPathText.read(BuildChange.class, "icu-indexes.sql"));
+    BuildEffects findEffects(boolean isUpgrade, boolean icuChanges) throws SQLException {
+        execute(tenant, "SET jit = off");
+        return new BuildEffects(
+                Statements.rows(tenant, BuildEffects.query(isUpgrade, icuChanges), BuildEffects.Found::read));
     }
 
-    /** Checks the compression, and rebuilds indexes: these, and those that may use a missing method. Returns them all. */
-    Set<String> adapt(List<String> outdated) throws SQLException, SealRefusedException {
-        Set<String> indexes = new LinkedHashSet<>(outdated);
+    /** Checks the compression, and rebuilds indexes: those that were found, and those that may use a missing method. */
+    BuildEffects adapt(BuildEffects found) throws SQLException, SealRefusedException {
+        BuildEffects effects = found;
         if (!column(tenant, LACKS_LZ4).isEmpty()) {
             refuseLz4();
-            indexes.addAll(column(tenant, COMPRESSIBLE_INDEXES));
+            effects = found.plus(Statements.rows(tenant, COMPRESSIBLE_INDEXES, BuildEffects.Found::read));
         }
 
         execute(tenant, REFRESH_COLLATIONS);
         execute(tenant, TenantDatabase.REFRESH_COLLATION);
-        for (String index : indexes) {
-            // PostgreSQL evaluates the index's expressions with the rights of the table's owner.
-            executeOverRows(tenant, "REINDEX INDEX " + index);
+        for (String index : effects.names(BuildEffects.Kind.REBUILT_INDEX)) {
+            IndexRebuild.run(tenant, index);
         }
-        return indexes;
+        return effects;
     }
 
     private void refuseLz4() throws SQLException, SealRefusedException {

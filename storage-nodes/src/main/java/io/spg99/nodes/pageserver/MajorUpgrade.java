@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.agent.BuildEffects;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.Sealed;
@@ -41,7 +42,7 @@ final class MajorUpgrade {
     private final PgUpgrade.Builds builds;
     private final UpgradeStatements statements;
     private final PhaseTimes times;
-    private Optional<UpgradeFiles.Relations> relations = Optional.empty();
+    private Optional<UpgradeStatements.Prepared> prepared = Optional.empty();
 
     private MajorUpgrade(
             Replayer replayer,
@@ -98,8 +99,9 @@ final class MajorUpgrade {
 
     /** This must be the last use of the old version's server. */
     void prepare(Path socket) throws IOException {
-        relations = Optional.of(
-                BuildChange.refusingErrors(statements.build(), () -> statements.prepare(socket, builds.to())));
+        boolean icuChanges = !builds.from().build().equals(builds.to().build());
+        prepared = Optional.of(BuildChange.refusingErrors(
+                statements.build(), () -> statements.prepare(socket, builds.to(), icuChanges)));
         times.ended("check");
     }
 
@@ -112,16 +114,17 @@ final class MajorUpgrade {
         Path files = replayer.images().files(image);
         try (Replay replay =
                 new Replay(replayer, new SnapshotReader(timeline.store(), upgraded.manifest(), files), files)) {
-            List<String> affected = runStatements(replay, upgraded);
+            BuildEffects effects = runStatements(replay, upgraded);
             NewTimeline.Start made = timeline.begin(replay.pgdata(), image, files, replay::storeChanges);
             replay.discardLater();
             times.ended("store");
             long added = timeline.store().addedBytes() + Origin.bytesOfCopies(made.manifest()) - storedBefore;
             Sealed cut = was.sealed();
-            Sealed sealed =
-                    new Sealed(image, made.base(), cut.cut(), cut.lastCommitAt(), List.of(), cut.storedBytes() + added);
-            Origin origin = new Origin(
-                    sealed.withAffectedIndexes(affected), was.source(), was.owner(), was.madeAt(), made.manifest());
+            Sealed sealed = new Sealed(
+                            image, made.base(), cut.cut(), cut.lastCommitAt(), List.of(), cut.storedBytes() + added)
+                    .withAffectedIndexes(UpgradeStatements.affectedIndexes(effects))
+                    .withEffects(effects.describe());
+            Origin origin = new Origin(sealed, was.source(), was.owner(), was.madeAt(), made.manifest());
             return new SealReplay.Result(
                     origin, made.control(), old.kept(), old.databaseName(), old.wal(), old.limit());
         }
@@ -132,7 +135,8 @@ final class MajorUpgrade {
         Path oldImage = replayer.images().files(old.manifest().image());
         Path newImage = replayer.images().files(image);
         UpgradeFiles files = new UpgradeFiles(
-                new SnapshotReader(timeline.store(), old.manifest(), oldImage), relations.orElseThrow());
+                new SnapshotReader(timeline.store(), old.manifest(), oldImage),
+                prepared.orElseThrow().relations());
         try (PgUpgrade program = new PgUpgrade(replayer, builds, id)) {
             Path pgdata = program.newData();
             Parallel.both(
@@ -170,7 +174,7 @@ final class MajorUpgrade {
     }
 
     /** The server has shut down cleanly when this returns. */
-    private List<String> runStatements(Replay replay, NewTimeline.Start upgraded) throws IOException {
+    private BuildEffects runStatements(Replay replay, NewTimeline.Start upgraded) throws IOException {
         TimelineBase base = upgraded.base();
         Path wal = FileTree.makeOpen(replayer.directories().wal(base.timeline()));
         Path sockets = replayer.directories().makeSockets(base.timeline(), Promotion.SOCKET, replayer.user());
@@ -186,12 +190,13 @@ final class MajorUpgrade {
                     PgUpgrade.libraries(builds.to(), timeline.request().libraries()),
                     Optional.empty());
             times.ended("start");
-            boolean icuChanges = !builds.from().build().equals(builds.to().build());
-            List<String> affected = BuildChange.refusingErrors(
-                    statements.build(), () -> statements.finish(server.socket(), icuChanges));
+            BuildEffects effects = BuildChange.refusingErrors(
+                    statements.build(),
+                    () -> statements.finish(
+                            server.socket(), prepared.orElseThrow().effects()));
             server.shutDown();
             times.ended("statements");
-            return affected;
+            return effects;
         } finally {
             FileTree.delete(sockets);
             FileTree.delete(wal);

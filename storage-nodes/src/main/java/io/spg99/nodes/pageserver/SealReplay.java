@@ -2,6 +2,7 @@ package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.prepare.PreparationRun;
 import io.spg99.nodes.pageserver.prepare.Preparer;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -73,7 +74,7 @@ record SealReplay(
         }
     }
 
-    private record Promoted(String databaseName, SealStatements.Kept kept) {}
+    private record Promoted(String databaseName, SealStatements.Kept kept, List<BuildEffect> effects) {}
 
     /**
      * Does what {@link SealProtocol.Replay#run} describes.
@@ -147,12 +148,16 @@ record SealReplay(
                 replay.discardLater();
             }
             Sealed sealed = new Sealed(
-                    newImage,
-                    made.base(),
-                    found.cut(),
-                    found.lastCommitAt(Blocking.await(summary)),
-                    kept.preparedTransactions(),
-                    store.addedBytes() - storedBefore + Origin.bytesOfCopies(first) + Blocking.await(loginBytes));
+                            newImage,
+                            made.base(),
+                            found.cut(),
+                            found.lastCommitAt(Blocking.await(summary)),
+                            kept.preparedTransactions(),
+                            store.addedBytes()
+                                    - storedBefore
+                                    + Origin.bytesOfCopies(first)
+                                    + Blocking.await(loginBytes))
+                    .withEffects(promoted.effects());
             Origin origin = new Origin(sealed, before.timeline(), request.owner(), clock.instant(), first);
             return new Result(origin, made.control(), kept, promoted.databaseName(), found, wal.end());
         } finally {
@@ -226,8 +231,10 @@ record SealReplay(
                 statements.removeOutdatedPasswords(request.shared().get());
             }
             times.ended("sql");
+            List<BuildEffect> effects = List.of();
             if (request.build().isPresent() && upgrade.isEmpty()) {
-                BuildChange.run(server.socket(), request.build().get(), deadline);
+                effects = BuildChange.run(server.socket(), request.build().get(), keepsIcu(replay), deadline)
+                        .describe();
                 times.ended("indexes");
             }
             if (preparation.isPresent()) {
@@ -246,9 +253,20 @@ record SealReplay(
             }
             server.shutDown();
             times.ended("shutdown");
-            return new Promoted(databaseName, kept);
+            return new Promoted(databaseName, kept, effects);
         } finally {
             FileTree.delete(sockets);
+        }
+    }
+
+    /** Returns false if the old build is gone, so that its version of ICU is not known. */
+    private boolean keepsIcu(Replay replay) throws IOException {
+        try {
+            return replayer.programs(request.image())
+                    .build()
+                    .equals(replay.programs().build());
+        } catch (MissingBuildException e) {
+            return false;
         }
     }
 

@@ -4,6 +4,8 @@ import static io.spg99.storage.agent.Statements.column;
 import static io.spg99.storage.agent.Statements.execute;
 
 import io.spg99.storage.agent.AgentSession;
+import io.spg99.storage.agent.BuildEffects;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.UpgradeObstacles;
 import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.history.SealRefusedException;
@@ -19,6 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * The SQL of a major upgrade, before and after pg_upgrade. All methods block.
@@ -33,6 +38,8 @@ record UpgradeStatements(String build, Duration limit) {
 
     /** This class of SQLSTATE includes damaged data. */
     private static final String INTERNAL_ERRORS = "XX";
+
+    private static final String DEPENDENT_OBJECTS = "2BP01";
 
     /** Some minor releases store this option for every column, and others refuse it. */
     private static final String REMOVE_COLUMN_VERSIONS = """
@@ -50,7 +57,7 @@ record UpgradeStatements(String build, Duration limit) {
 
     /** The script grants rights to the role that runs it, so that is the owner wherever PostgreSQL allows it. */
     private static final String UPDATE_EXTENSIONS = """
-            SELECT format('SET ROLE %s; ALTER EXTENSION %I UPDATE; RESET ROLE',
+            SELECT extname, format('SET ROLE %s; ALTER EXTENSION %I UPDATE; RESET ROLE',
                 CASE WHEN NOT superuser OR trusted AND has_database_privilege(extowner, current_database(), 'CREATE')
                      THEN extowner::regrole::text ELSE 'NONE' END, extname)
             FROM pg_extension JOIN pg_available_extensions e ON e.name = extname AND extversion <> default_version,
@@ -72,27 +79,32 @@ record UpgradeStatements(String build, Duration limit) {
     private static final String SHOW_DOMAIN_CHECKS = "UPDATE pg_constraint SET contype = 'c' WHERE contype = 'h'";
 
     /**
-     * From 18 on, text search and pg_trgm take the case of letters from the default collation instead of LC_CTYPE. With
-     * ICU, or with the LC_CTYPE of the oldest images, that changes letters which are in common use.
+     * pg_upgrade keeps all statistics but the extended ones. A parent without rows has statistics only if somebody has
+     * analyzed it, and gets a small sample, because clients wait for each block. This server cannot reach a foreign
+     * partition.
      */
-    private static final String COMMON_LETTERS_DIFFER = """
-            SELECT datname FROM pg_database
-            WHERE datname = current_database() AND (datlocprovider = 'i' OR datlocprovider = 'b' AND datctype = 'C')""";
-
-    /** pg_upgrade keeps all statistics but the extended ones. This server cannot reach a foreign partition. */
-    private static final String WITHOUT_STATISTICS = """
+    private static final String ANALYSES = """
             WITH RECURSIVE remote (relation) AS (
                 SELECT ftrelid FROM pg_foreign_table UNION SELECT inhparent FROM remote JOIN pg_inherits ON inhrelid = relation)
-            SELECT oid::regclass::text FROM pg_class c
+            SELECT format('SET LOCAL default_statistics_target = %s; ANALYZE ONLY %s',
+                          CASE WHEN extended OR has_rows THEN 100 ELSE 10 END, oid::regclass)
+            FROM pg_class c, LATERAL (
+                SELECT EXISTS (SELECT FROM pg_statistic_ext WHERE stxrelid = c.oid), pg_relation_size(c.oid) > 0
+            ) AS facts (extended, has_rows)
             WHERE oid >= 16384 AND relkind IN ('r', 'm', 'p') AND oid NOT IN (TABLE remote)
-              AND (EXISTS (SELECT FROM pg_statistic_ext WHERE stxrelid = c.oid)
-                   OR NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid) AND pg_relation_size(oid) > 0)""";
+              AND (extended OR NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid) AND (has_rows OR relhassubclass))""";
+
+    /** What the old version has told. */
+    record Prepared(UpgradeFiles.Relations relations, BuildEffects effects) {}
+
+    private record Update(String extension, String sql) {}
 
     /** Runs on the old version. Afterwards only pg_upgrade can use the data directory. */
-    UpgradeFiles.Relations prepare(Path socket, PostgresBinaries target) throws SQLException, IOException {
+    Prepared prepare(Path socket, PostgresBinaries target, boolean icuChanges) throws SQLException, IOException {
         try (Connection agent = AgentSession.open(socket, limit);
                 Connection tenant = BuildChange.openTenant(socket, limit)) {
             refuseObstacles(tenant, target);
+            BuildEffects effects = new BuildChange(tenant, build).findEffects(true, icuChanges);
             execute(tenant, script("before-in-tenant.sql") + REMOVE_COLUMN_VERSIONS);
             UpgradeFiles.Relations relations = new UpgradeFiles.Relations(
                     Integer.parseInt(
@@ -100,7 +112,7 @@ record UpgradeStatements(String build, Duration limit) {
                     Set.copyOf(column(tenant, FILES + " false")),
                     Set.copyOf(column(tenant, FILES + " true")));
             execute(agent, script("before-in-agent.sql") + REMOVE_COLUMN_VERSIONS);
-            return relations;
+            return new Prepared(relations, effects);
         }
     }
 
@@ -118,47 +130,71 @@ record UpgradeStatements(String build, Duration limit) {
         }
     }
 
-    /** Runs on the new version, and returns the indexes that a user may have to rebuild. */
-    List<String> finish(Path socket, boolean icuChanges) throws SQLException, IOException {
+    /** Runs on the new version, and adds to what the old one has found. */
+    BuildEffects finish(Path socket, BuildEffects found) throws SQLException, IOException {
         try (Connection agent = AgentSession.open(socket, "template1", "", limit);
                 // This session begins before the tenant's defaults are back.
                 Connection tenant = AgentSession.open(socket, AgentSession.UNNAMED_DATABASE, "", limit)) {
             execute(agent, UNDO.formatted("public.upgrade_undo"));
             execute(tenant, UNDO.formatted("spg99.upgrade_undo"));
-            BuildChange change = new BuildChange(tenant, build);
-            change.requireExtensions();
-            for (String update : column(tenant, UPDATE_EXTENSIONS)) {
-                execute(tenant, update);
-            }
+            List<BuildEffects.Found> notUpdated = updateExtensions(tenant);
             execute(tenant, CORRECT_INITIAL_PRIVILEGES);
             execute(tenant, SHOW_DOMAIN_CHECKS);
 
-            List<String> withLetters = column(tenant, script("letter-indexes.sql"));
-            List<String> outdated = new ArrayList<>(icuChanges ? change.icuIndexes() : List.of());
-            if (!column(tenant, COMMON_LETTERS_DIFFER).isEmpty()) {
-                outdated.addAll(withLetters);
+            BuildEffects effects = new BuildChange(tenant, build).adapt(found.plus(notUpdated));
+            for (String analysis : column(tenant, ANALYSES)) {
+                analyze(tenant, analysis);
             }
-            Set<String> rebuilt = change.adapt(outdated);
-            for (String table : column(tenant, WITHOUT_STATISTICS)) {
-                analyze(tenant, table);
-            }
-            return withLetters.stream()
-                    .filter(index -> !rebuilt.contains(index))
-                    .limit(MOST_LISTED)
-                    .toList();
+            return effects;
         }
     }
 
+    /** Returns the indexes that a user may have to rebuild. */
+    static List<String> affectedIndexes(BuildEffects effects) {
+        Set<String> rebuilt = Set.copyOf(effects.names(BuildEffects.Kind.REBUILT_INDEX));
+        return effects.names(BuildEffects.Kind.AFFECTED_INDEX).stream()
+                .filter(index -> !rebuilt.contains(index))
+                .limit(MOST_LISTED)
+                .toList();
+    }
+
+    /** Returns those that keep their version. pg_upgrade updates none, and has found all their functions in this build. */
+    private static List<BuildEffects.Found> updateExtensions(Connection tenant) throws SQLException {
+        List<BuildEffects.Found> kept = new ArrayList<>();
+        for (Update update :
+                Statements.rows(tenant, UPDATE_EXTENSIONS, row -> new Update(row.getString(1), row.getString(2)))) {
+            try {
+                execute(tenant, update.sql());
+            } catch (SQLException e) {
+                throwIfSerious(e);
+                kept.add(new BuildEffects.Found(BuildEffects.Kind.EXTENSION, update.extension(), 0, cause(e)));
+            }
+        }
+        return kept;
+    }
+
+    /** Only the detail of one error is known to quote no row. Its first line names a dependent object. */
+    private static String cause(SQLException error) {
+        ServerErrorMessage sent = error instanceof PSQLException reported ? reported.getServerErrorMessage() : null;
+        String detail = sent != null && DEPENDENT_OBJECTS.equals(sent.getSQLState()) ? sent.getDetail() : null;
+        return Stream.ofNullable(detail).flatMap(String::lines).findFirst().orElse("SQLSTATE " + error.getSQLState());
+    }
+
     /** Like an index build, this evaluates expressions with the rights of the table's owner. */
-    private static void analyze(Connection tenant, String table) throws SQLException {
+    private static void analyze(Connection tenant, String analysis) throws SQLException {
         try {
-            BuildChange.executeOverRows(tenant, "ANALYZE ONLY " + table);
+            BuildChange.executeOverRows(tenant, analysis);
         } catch (SQLException e) {
             // A table can lack statistics because such an expression has always failed, for example without its search
             // path.
-            if (BuildChange.isTransient(e) || String.valueOf(e.getSQLState()).startsWith(INTERNAL_ERRORS)) {
-                throw e;
-            }
+            throwIfSerious(e);
+        }
+    }
+
+    private static void throwIfSerious(SQLException error) throws SQLException {
+        if (BuildChange.isTransient(error)
+                || String.valueOf(error.getSQLState()).startsWith(INTERNAL_ERRORS)) {
+            throw error;
         }
     }
 

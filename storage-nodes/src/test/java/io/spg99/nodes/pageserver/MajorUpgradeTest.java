@@ -113,9 +113,10 @@ class MajorUpgradeTest {
                     "CREATE TYPE language AS (configuration regconfig); CREATE TABLE texts (languages language[])",
                     "CREATE TABLE child () INHERITS (big); ALTER TABLE child ALTER i DROP NOT NULL",
                     "ALTER TABLE notes ADD CONSTRAINT notes_title_not_null CHECK (title IS NOT NULL) NOT VALID",
+                    "CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)",
+                    "CREATE TABLE visit (email text COLLATE any_case PRIMARY KEY, host text REFERENCES visit)",
                     "CREATE SCHEMA binary_upgrade CREATE TABLE skipped ()",
-                    "CREATE VIEW syncs AS SELECT wal_sync FROM pg_stat_wal",
-                    "CREATE VIEW slow AS SELECT query FROM pg_stat_statements");
+                    "CREATE VIEW syncs AS SELECT wal_sync FROM pg_stat_wal");
             withObstacles = position(agent);
             run(tenant, "BEGIN", "INSERT INTO texts DEFAULT VALUES", "PREPARE TRANSACTION 'open'");
             withPrepared = position(agent);
@@ -244,7 +245,21 @@ class MajorUpgradeTest {
                 .file("spg99_patches/" + bigFile)
                 .isPresent());
         assertEquals(List.of("public.notes_trigrams", "public.notes_words"), sealed.affectedIndexes());
-        assertEquals(sealed.affectedIndexes(), seal(request, timelines.objects).affectedIndexes());
+        assertEquals(
+                List.of(
+                        "published_table public.articles",
+                        "invalid_index public.invalid",
+                        "extension pg_stat_statements",
+                        "rebuilt_index public.computed_text",
+                        "rebuilt_index public.notes_icu",
+                        "rebuilt_index public.towns_similar"),
+                sealed.effects().stream()
+                        .map(effect -> effect.kind() + " " + effect.name())
+                        .toList());
+        assertTrue(sealed.effects().get(2).message().contains("view slow depends on"), sealed::toString);
+        Sealed again = seal(request, timelines.objects);
+        assertEquals(sealed.affectedIndexes(), again.affectedIndexes());
+        assertEquals(sealed.effects(), again.effects());
         Timeline upgraded = timelines.timeline(sealed.base(), DATABASE, TimelineBase.CREATION);
         upgraded.image = sealed.image();
         upgraded.start();
@@ -275,15 +290,21 @@ class MajorUpgradeTest {
     private static void assertIsReadyForUse(Connection connection) throws SQLException {
         assertEquals("7", ask(connection, "SELECT uuid_extract_version(uuidv7())"));
         assertEquals(
-                "0",
+                "{pg_stat_statements}",
                 ask(
                         connection,
-                        "SELECT count(*) FROM pg_available_extensions WHERE installed_version <> default_version"));
-        assertEquals("big computed notes parts_one titles", ask(connection, """
+                        "SELECT array_agg(name) FROM pg_available_extensions WHERE installed_version <> default_version"));
+        assertEquals(
+                "42P10",
+                assertThrows(SQLException.class, () -> run(connection, "UPDATE articles SET n = 1"))
+                        .getSQLState());
+        assertEquals("big computed notes parts_one titles towns", ask(connection, """
                 SELECT string_agg(DISTINCT tablename, ' ') FROM pg_stats
-                WHERE tablename IN ('big', 'computed', 'notes', 'parts_one', 'titles')"""));
+                WHERE tablename IN ('big', 'computed', 'notes', 'parts_one', 'titles', 'towns')"""));
         assertEquals("1", ask(connection, "SELECT count(n_distinct) FROM pg_stats_ext"));
         assertEquals("0", ask(connection, "SELECT count(*) FROM spg99.renew_ctype()"));
+        // This check has no search path either.
+        run(connection, "ALTER FUNCTION similar_to_a SET search_path = public");
         run(connection, "SELECT bt_index_check(oid, true) FROM pg_class WHERE relam = 403 AND relkind = 'i'");
         assertEquals(
                 "0",
@@ -314,8 +335,8 @@ class MajorUpgradeTest {
                 "public.texts.languages has the type",
                 "public.child.i allows NULL",
                 "constraint notes_title_not_null",
+                "foreign key visit_host_fkey of public.visit",
                 "schema binary_upgrade",
-                "view public.slow",
                 "public.syncs uses pg_stat_wal.wal_sync");
         assertRefused(upgrade(source, withPrepared, build), "prepared transactions", "open");
     }

@@ -35,6 +35,16 @@ CREATE STATISTICS failing ON (1 / note) FROM unchecked;
 SELECT lo_from_bytea(70000, convert_to(body, 'UTF8')) FROM notes WHERE title = 'long';
 GRANT SELECT ON LARGE OBJECT 70000 TO readers;
 
+-- PostgreSQL builds an index without the search path, so this works only while the table is empty.
+CREATE FUNCTION similar_to_a(t text) RETURNS real IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN similarity(t, 'a'); END $$;
+CREATE TABLE towns (name text COLLATE "de-x-icu") PARTITION BY LIST (name);
+CREATE TABLE towns_all PARTITION OF towns DEFAULT;
+CREATE INDEX towns_similar ON towns_all (similar_to_a(name));
+INSERT INTO towns VALUES ('Aachen');
+-- The update of the extension would drop this view.
+CREATE VIEW slow AS SELECT query FROM pg_stat_statements;
+CREATE TABLE articles (n int, twice int GENERATED ALWAYS AS (2 * n) STORED PRIMARY KEY);
+
 SET spg99.durable_unlogged_tables = off;
 CREATE UNLOGGED TABLE scratch (id serial PRIMARY KEY);
 
@@ -62,6 +72,7 @@ CREATE TABLE parts_rest PARTITION OF parts DEFAULT;
 INSERT INTO parts SELECT 1 + i % 3 FROM generate_series(1, 90) i;
 CREATE TABLE computed (n int CHECK (n >= definer()), m int GENERATED ALWAYS AS (n + unprivileged(1)) STORED);
 CREATE INDEX computed_n ON computed (unprivileged(n)) WHERE n >= definer();
+CREATE INDEX computed_text ON computed ((unprivileged(n)::text) COLLATE "und-x-icu");
 ANALYZE notes, parts;
 INSERT INTO computed VALUES (1), (2);
 -- pg_upgrade calls fills() before it adds the constraint, which a superuser would check against the new row.

@@ -3,6 +3,7 @@ package io.spg99.storage.snapshot;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.Zstd;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.object.ObjectStore;
@@ -28,7 +29,8 @@ import java.util.Optional;
  * first WAL bytes, cut, 0 or 1 and the last commit's time, stored bytes
  * prepared transactions    count, then each in UTF-8
  * first manifest bytes     it has the timeline, the system identifier, the segment size, the image and the end
- * affected indexes         only after a major upgrade that has any: count, then each in UTF-8
+ * notes                    only from PostgreSQL 18 on, if there are any: count, then each in UTF-8
+ * note                     the name of an affected index, or an effect: its kind, name and message, each after a tab
  * time                     seconds since 1970 in 8 bytes, nanoseconds
  * </pre>
  *
@@ -111,8 +113,13 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         out.number(sealed.storedBytes());
         write(out, sealed.preparedTransactions());
         out.bytes(ManifestCodec.encode(first));
-        if (!sealed.affectedIndexes().isEmpty()) {
-            write(out, sealed.affectedIndexes());
+        List<String> notes = new ArrayList<>(sealed.affectedIndexes());
+        // A node of format 9 cannot read notes, and may have to read any timeline of PostgreSQL 17.
+        for (BuildEffect effect : sealed.image().startsWith("pg17") ? List.<BuildEffect>of() : sealed.effects()) {
+            notes.add(String.join("\t", "", effect.kind(), effect.name(), effect.message()));
+        }
+        if (!notes.isEmpty()) {
+            write(out, notes);
         }
         return Frames.withHeader(MAGIC, VERSION, Zstd.compress(out.toByteArray(), LEVEL));
     }
@@ -138,13 +145,23 @@ public record Origin(Sealed sealed, TimelineId source, TimelineOwner owner, Inst
         } catch (CorruptSnapshotException e) {
             throw new IllegalArgumentException("its manifest cannot be read", e);
         }
-        List<String> indexes = in.isAtEnd() ? List.of() : readNames(in);
+        List<String> indexes = new ArrayList<>();
+        List<BuildEffect> effects = new ArrayList<>();
+        for (String note : in.isAtEnd() ? List.<String>of() : readNames(in)) {
+            String[] fields = note.split("\t", -1);
+            if (fields.length == 4 && fields[0].isEmpty()) {
+                effects.add(new BuildEffect(fields[1], fields[2], fields[3]));
+            } else {
+                indexes.add(note);
+            }
+        }
         in.requireEnd();
         Lsn start = first.end().plus(-firstWal.length);
         TimelineBase base =
                 new TimelineBase(first.timeline(), first.systemIdentifier(), first.segmentSize(), start, firstWal);
-        Sealed sealed =
-                new Sealed(first.image(), base, cut, lastCommitAt, prepared, storedBytes).withAffectedIndexes(indexes);
+        Sealed sealed = new Sealed(first.image(), base, cut, lastCommitAt, prepared, storedBytes)
+                .withAffectedIndexes(indexes)
+                .withEffects(effects);
         return new Origin(sealed, source, owner, madeAt, first);
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.github.luben.zstd.Zstd;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineOwner;
 import io.spg99.storage.safekeeper.TimelineBase;
@@ -40,6 +41,17 @@ class OriginTest {
                     + "270100000300046261736504022f35000670675f77616c03000a50475f56455253494f4e030001010100000b2f352f31"
                     + "32353980800a000402010008025c0903000100000804363338340000000800472a28001147711c9c81db8633d1c84a46"
                     + "1ad006010e7075626c69632e77c3b6727465720300dac7a0b8a6b272900906";
+
+    /** Written by format 12. */
+    private static final String GOLDEN_EFFECTS =
+            "5350474f0100000091e13b6028b52ffd606100450a00a4132030313233343536373839616263646566c8c92f6b000000"
+                    + "00000269640464656d6f0b766f7273636861752dc3a4030102030001000300000000018c8094ef3ad8360206c3bc6275"
+                    + "6e6700ce015350474d02000000090100000cbdb7d828b52ffd600900a50500c409206300863ba101000000808080020a"
+                    + "706731372d696d616765032800000400000000a00068e5cf8b0100000120021d30412d30464664f0a204010042450988"
+                    + "270100000300046261736504022f35000670675f77616c03000a50475f56455253494f4e030001010100000b2f352f31"
+                    + "32353980800a000402010008025c0903000100000804363338340000000800472a28001147711c9c81db8633d1c84a46"
+                    + "1ad00602107075626c69632e2261096209630964221c09657874656e73696f6e0977c3b6727465720949742073746179"
+                    + "732e0300dac7a0b8a6b272900906";
 
     private static final int HEADER = 12;
 
@@ -98,6 +110,25 @@ class OriginTest {
 
         assertEquals(List.of("public.wörter"), origin.sealed().affectedIndexes());
         assertEquals(sample().first(), origin.first());
+    }
+
+    @Test
+    void givenTheBytesOfASealWithEffects_whenDecoded_thenTheyAreNoIndexes() throws Exception {
+        Sealed sealed =
+                Origin.decode("origin", HexFormat.of().parseHex(GOLDEN_EFFECTS)).sealed();
+
+        assertEquals(List.of("public.\"a\tb\tc\td\""), sealed.affectedIndexes());
+        assertEquals(List.of(new BuildEffect("extension", "wörter", "It stays.")), sealed.effects());
+    }
+
+    @Test
+    void givenEffectsOnPostgres17_whenEncoded_thenTheBytesHaveNothingNew() {
+        Origin plain = sample();
+        Sealed sealed = plain.sealed().withEffects(List.of(new BuildEffect("rebuilt_index", "a", "It is rebuilt.")));
+
+        assertArrayEquals(
+                plain.encode(),
+                new Origin(sealed, plain.source(), plain.owner(), plain.madeAt(), plain.first()).encode());
     }
 
     @Test

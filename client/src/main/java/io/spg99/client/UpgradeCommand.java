@@ -4,6 +4,7 @@ import io.spg99.settings.Plural;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** {@code spg99 db upgrade}. */
 final class UpgradeCommand {
@@ -71,7 +72,13 @@ final class UpgradeCommand {
     private static void upgrade(Call call, Json report) {
         DatabaseName name = call.database();
         String to = report.text(PostgresOptions.VERSION);
-        String losses = report.items("losses").stream()
+        List<Json> expected = report.items("losses");
+        List<Json> indexes = expected.stream()
+                .filter(loss -> loss.text("kind").equals("rebuilt_index"))
+                .toList();
+        indexes.forEach(index -> call.say(index.text("message")));
+        String losses = expected.stream()
+                .filter(loss -> !indexes.contains(loss))
                 .map(loss -> " " + loss.text("message"))
                 .collect(Collectors.joining());
         if (call.caller().terminal().isPresent() || !losses.isEmpty()) {
@@ -83,7 +90,10 @@ final class UpgradeCommand {
                 .orElseThrow(() -> Failure.failed(
                         "the upgrade has no record: 'spg99 db show %s' shows the version".formatted(name)));
         call.say("Upgraded %s to PostgreSQL %s.".formatted(name, to));
-        OperationCommands.sayLosses(call, accepted);
+        Json lost = Json.list(Stream.concat(accepted.items("losses").stream(), operation.items("losses").stream())
+                .distinct()
+                .toList());
+        OperationCommands.sayLosses(call, Json.object().with("losses", lost));
         awaitPoint(call, operation.get("upgrade").text("restore_point"));
         sayResult(call, operation);
         DatabaseSummary.print(
@@ -91,7 +101,7 @@ final class UpgradeCommand {
                 call.api()
                         .get(name.path())
                         .with("operation_id", operation.get("id"))
-                        .with("losses", accepted.get("losses"))
+                        .with("losses", lost)
                         .with("upgrade", operation.get("upgrade")));
     }
 

@@ -22,7 +22,7 @@ class UpgradeCommandTest {
                             SHOP + "/restore-points/before",
                             "{'state': 'ready'}",
                             "/v2/operations/one",
-                            "{'state': 'succeeded', 'tenant': 'acme', 'database': 'shop',"
+                            "{'state': 'succeeded', 'tenant': 'acme', 'database': 'shop', 'losses': [{'message': 'an extension stays'}],"
                                     + " 'upgrade': {'restore_point': 'before', 'affected_indexes': ['words'], 'advice': 'REINDEX'}}")
                     .forEach((path, json) -> platform.answers.put(path, new Api.Answer(200, json.replace('\'', '"'))));
             return platform.run(
@@ -36,6 +36,15 @@ class UpgradeCommandTest {
 
         assertEquals(1, outcome.exitCode());
         assertEquals("Obstacle: one\nObstacle: two\nIn an upgrade: a slot\n", outcome.out());
+    }
+
+    @Test
+    void aRebuiltIndexNeedsNoConfirmation_andTheResultHasTheLossesOfTheRecord() throws IOException {
+        FakePlatform.Outcome outcome =
+                run("'from_version': 17, 'losses': [{'kind': 'rebuilt_index', 'message': 'an index'}]", "");
+
+        assertEquals(0, outcome.exitCode(), outcome.err());
+        assertTrue(outcome.err().matches("(?s)an index.*Upgraded.*an extension stays.*"), outcome.err());
     }
 
     @Test

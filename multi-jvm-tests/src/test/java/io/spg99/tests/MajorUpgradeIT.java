@@ -53,7 +53,7 @@ class MajorUpgradeIT {
             CREATE TABLE item_0 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 0) WITH (fillfactor = 20);
             CREATE TABLE item_1 PARTITION OF item FOR VALUES WITH (MODULUS 2, REMAINDER 1) WITH (fillfactor = 20);
             INSERT INTO item (n, hash) SELECT 0, sha512(i::text::bytea) FROM generate_series(1, 20000) i;
-            CREATE TABLE note (title text PRIMARY KEY, body text, embedding vector(2));
+            CREATE TABLE note (title text PRIMARY KEY, body text, embedding vector(2), words tsvector);
             INSERT INTO note SELECT 'Zebra', string_agg(md5(i::text), ' '), '[9,9]' FROM generate_series(1, 2000) i;
             INSERT INTO note VALUES ('apple', 'ΟΔΟΣ', '[3,4]');
             CREATE INDEX ON note USING gin (to_tsvector('simple', body));
@@ -107,8 +107,17 @@ class MajorUpgradeIT {
             sql("shop", "INSERT INTO item (n) VALUES (0)");
             dump = dump("shop");
 
+            assertEquals(
+                    List.of("public.note.words", "public.note_to_tsvector_idx"),
+                    dev.api()
+                            .post(DATABASES + "/shop/upgrade", "{\"postgres_version\": 18, \"check\": true}")
+                            .body()
+                            .path("losses")
+                            .findValuesAsText("name"));
+
             long mark = ledger.mark();
             JsonNode operation = awaitSuccess(requestUpgrade());
+            assertEquals(List.of("public.note.words"), operation.path("losses").findValuesAsText("name"));
             long later = ledger.mark();
             ledger.awaitProgress(20);
             ledger.stop();

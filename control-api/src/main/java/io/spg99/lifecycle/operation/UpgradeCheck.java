@@ -14,6 +14,7 @@ import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.storage.agent.BuildEffects;
 import io.spg99.storage.agent.UpgradeObstacles;
 import io.spg99.storage.postgres.MissingBuildException;
 import io.spg99.storage.postgres.PostgresMajor;
@@ -133,8 +134,19 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
         session.texts(SUBSCRIPTIONS).forEach(name -> facts.add(new Fact.Subscription(name)));
         session.texts(UpgradeObstacles.QUERY).forEach(reason -> facts.add(new Fact.CannotUpgrade(reason)));
         session.texts(UNLOGGED).forEach(name -> facts.add(new Fact.UnloggedTable(name)));
+        session.execute("SET jit = off");
+        String effects =
+                BuildEffects.query(true, !icuOf(view.history().postgresBuild()).equals(icuOf(build)));
+        new BuildEffects(session.list(effects, BuildEffects.Found::read))
+                .describe()
+                .forEach(effect -> facts.add(new Fact.Effect(effect)));
         view.readers().slots().forEach(slot -> facts.add(new Fact.Slot(slot.name())));
         return facts;
+    }
+
+    /** The name of an added build has its version of ICU, as in {@code 17-icu78-lz4}. */
+    private static Optional<String> icuOf(Optional<String> build) {
+        return build.map(name -> name.replaceAll("^\\d+-|-lz4", ""));
     }
 
     /** What was not checked must not look as if it had passed. The limit leaves the request time to begin the upgrade. */

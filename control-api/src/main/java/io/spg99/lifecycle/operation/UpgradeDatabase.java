@@ -70,9 +70,9 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
     }
 
     private CompletionStage<Applied> begin(UpgradeCheck check, UpgradeReport report) {
-        // The actor names the slots itself.
+        // The record of the operation names all other losses.
         List<Loss> tables = report.losses().stream()
-                .filter(loss -> !loss.kind().equals("slot"))
+                .filter(loss -> loss.kind().equals("unlogged_table"))
                 .toList();
         return services.sources()
                 .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)

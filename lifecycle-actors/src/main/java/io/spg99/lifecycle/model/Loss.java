@@ -3,7 +3,8 @@ package io.spg99.lifecycle.model;
 /**
  * Something beside rows that an operation takes from a database.
  *
- * @param kind {@code slot}, {@code subscription}, {@code login}, {@code unlogged_table} or {@code role}
+ * @param kind {@code slot}, {@code subscription}, {@code login}, {@code unlogged_table}, {@code role}, {@code jobs},
+ *     or that of a {@link io.spg99.storage.agent.BuildEffect}
  * @param message a sentence that says what happens, and what to do
  */
 public record Loss(String kind, String name, String message) {}

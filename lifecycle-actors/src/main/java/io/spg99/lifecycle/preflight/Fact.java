@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.preflight;
 
+import io.spg99.storage.agent.BuildEffect;
+import io.spg99.storage.history.Sealed;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.util.List;
 import java.util.Set;
@@ -74,6 +76,9 @@ public sealed interface Fact {
 
     record UnloggedTable(String name) implements Fact {}
 
+    /** An upgrade or a change of build has this effect on an object. */
+    record Effect(BuildEffect effect) implements Fact {}
+
     record BucketAway(String reason) implements Fact {}
 
     record Slot(String name) implements Fact {}
@@ -86,6 +91,14 @@ public sealed interface Fact {
 
     /** The role can log in now, and cannot on the new timeline. */
     record MissingLogin(String role) implements Fact {}
+
+    /** Returns the effects of a seal that the record of its operation keeps. */
+    static List<Fact> ofEffects(Sealed sealed) {
+        return sealed.effects().stream()
+                .filter(BuildEffect::lasts)
+                .<Fact>map(Effect::new)
+                .toList();
+    }
 
     /** Returns the facts for the slots and subscriptions with these names. */
     static Stream<Fact> ofReplication(List<String> slots, List<String> subscriptions) {

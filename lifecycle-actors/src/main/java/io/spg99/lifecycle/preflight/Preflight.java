@@ -137,6 +137,7 @@ public final class Preflight {
                                         listed(Fact.Subscription.class, Fact.Subscription::name)));
             case Fact.CannotUpgrade cannot -> conflict(is(UPGRADE), cannot.reason());
             case Fact.UnloggedTable table -> Optional.empty();
+            case Fact.Effect effect -> Optional.empty();
             case Fact.MissingLogin login -> Optional.empty();
             case Fact.Jobs jobs -> Optional.empty();
         };
@@ -251,6 +252,11 @@ public final class Preflight {
         for (Fact fact : facts) {
             if (fact instanceof Fact.Jobs jobs && action.stopsJobs()) {
                 losses.add(JobSetting.loss(jobs.tenant(), jobs.database()));
+            } else if (fact instanceof Fact.Effect found) {
+                losses.add(new Loss(
+                        found.effect().kind(),
+                        found.effect().name(),
+                        found.effect().message()));
             }
         }
         return losses;

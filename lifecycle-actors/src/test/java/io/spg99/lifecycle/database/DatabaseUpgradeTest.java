@@ -14,9 +14,11 @@ import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.model.Loss;
 import io.spg99.lifecycle.model.RestorePoint;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.Upgraded;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
@@ -82,7 +84,10 @@ class DatabaseUpgradeTest {
                 seal.request().timeline(), base.systemIdentifier(), base.segmentSize(), base.start(), base.firstWal());
         seal.answer()
                 .complete(new HistoryAnswer.SealMade(new Sealed(image, made, END, Optional.empty(), List.of(), 10)
-                        .withAffectedIndexes(List.of("words"))));
+                        .withAffectedIndexes(List.of("words"))
+                        .withEffects(List.of(
+                                new BuildEffect("extension", "old", "It stays."),
+                                new BuildEffect("rebuilt_index", "names", "It is rebuilt.")))));
     }
 
     @Test
@@ -118,6 +123,21 @@ class DatabaseUpgradeTest {
     }
 
     @Test
+    void givenAStartWhoseClientsAreIn_thenTheUpgradeWaitsUntilItCanStopCleanly() {
+        World world = new World(KIT, histories.services(0));
+        world.create();
+        QuorumCommand.Follow follow = world.letClientsIn(2);
+
+        move(world, BUILD);
+        world.awaitEvent(HistoryEvent.MoveProbed.class);
+        world.generation.expectNoMessage(Duration.ofMillis(100));
+        world.following(follow);
+
+        world.expectPools(PoolsCommand.Freeze.class).replyTo().tell(new FreezeEvent.Drained(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+    }
+
+    @Test
     void givenATakenNameAndALongOutage_thenTheFormerTimelineStaysUntilThePointIsSealed() {
         World world = asleep(Samples.spec("db1"), "image", Stream.of("before_upgrade_to_18"));
         move(world, BUILD);
@@ -137,6 +157,27 @@ class DatabaseUpgradeTest {
                 world.catalog
                         .awaitOperation(Kind.RESTORE_POINT, State.SUCCEEDED)
                         .target());
+    }
+
+    @Test
+    void givenASealWithEffects_thenTheRecordsOfAnUpgradeAndOfABranchKeepThoseThatLast() {
+        List<Loss> lasting = List.of(new Loss("extension", "old", "It stays."));
+        World branch = new World(KIT, histories.services(0));
+        branch.database.tell(new Database.Create(
+                Samples.spec(branch.id).withFrom(PARENT).withBuild(BUILD), branch.replies.getRef()));
+        finish(histories.nextSeal(), IMAGE_OF_18);
+        branch.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        assertEquals(
+                lasting,
+                branch.catalog.awaitOperation(Kind.BRANCH, State.SUCCEEDED).losses());
+
+        World world = asleep(Samples.spec("db1"), "image", Stream.empty());
+        move(world, BUILD);
+        finish(histories.nextSeal(), IMAGE_OF_18);
+        world.expectQuorum(QuorumCommand.Create.class).replyTo().tell(new QuorumReply.Created());
+        assertEquals(
+                lasting,
+                world.catalog.awaitOperation(Kind.UPGRADE, State.SUCCEEDED).losses());
     }
 
     @Test

@@ -209,6 +209,7 @@ public final class Restoration {
         List<String> logins = seal.map(SealResult.Made::missingLogins).orElse(List.of());
         List<Fact> missing = new ArrayList<>();
         logins.forEach(role -> missing.add(new Fact.MissingLogin(role)));
+        seal.ifPresent(made -> missing.addAll(Fact.ofEffects(made.sealed())));
         seal.filter(SealResult.Made::hasJobs)
                 .ifPresent(made -> missing.add(
                         new Fact.Jobs(database.spec().tenant(), database.spec().name())));

@@ -26,6 +26,9 @@ import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.Base;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseChange;
+import io.spg99.lifecycle.preflight.Action;
+import io.spg99.lifecycle.preflight.Fact;
+import io.spg99.lifecycle.preflight.Preflight;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.quorum.QuorumReply;
 import io.spg99.storage.wal.Lsn;
@@ -186,6 +189,9 @@ public final class Creation {
 
     private Step.Go onSealed(Existing database, SealResult.Made made) {
         Sealed sealed = made.sealed();
+        status.operations()
+                .setLosses(
+                        Preflight.check(Action.BRANCH, Fact.ofEffects(sealed)).losses());
         Instant now = actor.now();
         Optional<Instant> at =
                 database.spec().from().flatMap(from -> from.source().at()).or(sealed::lastCommitAt);

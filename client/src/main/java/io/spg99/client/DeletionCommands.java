@@ -59,6 +59,10 @@ final class DeletionCommands {
         call.value("--tenant").ifPresent(tenant -> body.with("tenant", tenant));
         Json back = call.api().post(call.database().path() + "/undelete", body);
         call.say("Undeleted %s/%s. The next connection wakes it.".formatted(back.text("tenant"), back.text("name")));
+        if (back.has("jobs") && !back.isTrue("jobs")) {
+            call.say("Its scheduled jobs are off. 'spg99 db set %s/%s --jobs on' turns them on."
+                    .formatted(back.text("tenant"), back.text("name")));
+        }
         DatabaseSummary.print(call.output(), back);
     }
 

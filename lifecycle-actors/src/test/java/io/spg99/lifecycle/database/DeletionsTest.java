@@ -15,6 +15,7 @@ import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.model.Copy;
 import io.spg99.lifecycle.model.DatabaseView;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Source;
 import io.spg99.lifecycle.model.StoredSettings;
@@ -97,6 +98,18 @@ class DeletionsTest {
                 "shop", "acme", hidden.history().deletedAt().orElseThrow(), world.replies.getRef()));
     }
 
+    @Test
+    void givenAHiddenDatabase_whenItIsUndeletedUnderItsOwnName_thenItsJobsStayOn() {
+        delete(false);
+        world.accepted();
+        DatabaseView hidden = awaitHidden();
+
+        world.database.tell(new Database.Undelete(
+                hidden.name(), hidden.tenant(), hidden.history().deletedAt().orElseThrow(), world.replies.getRef()));
+
+        assertTrue(JobSetting.isOn(world.accepted().more()));
+    }
+
     private String refusal() {
         return world.replies.expectMessageClass(DatabaseReply.Conflict.class).message();
     }
@@ -152,6 +165,7 @@ class DeletionsTest {
         DatabaseView back = world.accepted();
         assertEquals(List.of("stopped", "shop", "acme"), List.of(back.state(), back.name(), back.tenant()));
         assertEquals(Optional.empty(), back.history().purgeAt());
+        assertFalse(JobSetting.isOn(back.more()), "a replacement may run the same jobs");
 
         letPass(Duration.ofSeconds(1));
         delete(false);

@@ -24,6 +24,7 @@ import io.spg99.lifecycle.database.timeline.HistoryPlan;
 import io.spg99.lifecycle.database.usage.ClientDemand;
 import io.spg99.lifecycle.database.writer.Stopping;
 import io.spg99.lifecycle.model.DatabaseSpec;
+import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.lifecycle.model.Protection;
 import io.spg99.lifecycle.model.Retention;
 import io.spg99.lifecycle.model.Tunables;
@@ -200,8 +201,15 @@ public record Deletions(
                 new ArrayList<>(List.of(new DatabaseUndeleted(request.name(), request.tenant(), now)));
         if (settings.retention().expiresAt().filter(time -> !time.isAfter(now)).isPresent()) {
             // The database would otherwise be deleted again at once.
-            events.add(new TunablesChanged(
-                    settings.with(new Retention(settings.retention().history(), Optional.empty())), now));
+            settings = settings.with(new Retention(settings.retention().history(), Optional.empty()));
+        }
+        if (!request.name().equals(database.spec().name())
+                || !request.tenant().equals(database.spec().tenant())) {
+            // A replacement may have the old name, and the same jobs.
+            settings = JobSetting.turnedOff(settings);
+        }
+        if (!settings.equals(database.spec().tunables())) {
+            events.add(new TunablesChanged(settings, now));
         }
         return status.acceptAfter(
                 new Step.Go("undeleted", events, state -> pools.tell(PoolsCommand.Admit.INSTANCE)), request.replyTo());

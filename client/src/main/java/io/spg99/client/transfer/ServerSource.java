@@ -24,6 +24,7 @@ public final class ServerSource implements Source {
     private final List<String> unloggedParents;
     private final SourceCheck check;
     private final Optional<SourceJobs> jobs;
+    private final CentralJobs centralJobs;
     private final boolean hasColumnVersions;
     private final List<Finding> findings = new ArrayList<>();
     private @Nullable ClientPrograms programs;
@@ -60,7 +61,12 @@ public final class ServerSource implements Source {
             tables = Table.all(connection, options);
             check = new SourceCheck(connection, options, roles);
             jobs = SourceJobs.of(connection, options);
-            jobs.ifPresent(found -> findings.addAll(found.findings()));
+            if (jobs.isPresent()) {
+                findings.addAll(jobs.get().findings());
+                findings.addAll(SourceJobs.aboutSchedules(connection));
+            }
+            centralJobs = CentralJobs.of(connection, endpoint, options);
+            findings.addAll(centralJobs.findings());
             hasColumnVersions = Sql.number(connection, ColumnVersions.ARE_STORED) > 0;
             findings.addAll(roles.findings());
             findings.addAll(outsideDump.settings().refused(connection));
@@ -214,6 +220,7 @@ public final class ServerSource implements Source {
         new Restore(programs(), archive, options, outsideDump.money()).run(target, roles, bytes(), progress);
         close();
         jobs.ifPresent(found -> found.afterLoad(target, roles, progress));
+        centralJobs.load(target, roles, progress);
         outsideDump.properties().apply(target, roles);
         outsideDump.settings().apply(target, roles, progress);
         return Optional.of(counts);

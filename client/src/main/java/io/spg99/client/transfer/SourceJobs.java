@@ -6,11 +6,13 @@ import static io.spg99.client.transfer.Finding.Severity.WARNING;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * The jobs of a source that has pg_cron. The dump carries them, but each names a database and a role, and both can have
@@ -46,6 +48,9 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
     private static final String INACTIVE =
             "SELECT coalesce(jobname, 'job ' || jobid) FROM cron.job WHERE NOT active ORDER BY jobid";
 
+    /** The real pg_cron ignores whatever follows the fifth field. */
+    private static final Pattern UNSUPPORTED = Pattern.compile("(?is)@re(boot|start).*|(\\S+\\s+){5}.*");
+
     public SourceJobs {
         named = Set.copyOf(named);
     }
@@ -77,6 +82,29 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         return (database.isEmpty() || fromPlatform) && named.size() == 1
                 ? named.stream().findFirst()
                 : database;
+    }
+
+    /** Names the schedules that the real pg_cron accepts and ours does not. */
+    public static List<Finding> aboutSchedules(Collection<String> schedules) {
+        return Finding.about(
+                schedules.stream()
+                        .filter(SourceJobs::isUnsupported)
+                        .distinct()
+                        .sorted()
+                        .toList(),
+                WARNING,
+                "job",
+                "Jobs with these schedules arrive inactive",
+                "Give them five fields or an interval in seconds with cron.alter_job.");
+    }
+
+    public static boolean isUnsupported(String schedule) {
+        return UNSUPPORTED.matcher(schedule.strip()).matches();
+    }
+
+    /** Does the same for a source that has the extension. */
+    static List<Finding> aboutSchedules(Connection source) throws SQLException {
+        return aboutSchedules(Sql.strings(source, "SELECT DISTINCT schedule FROM cron.job WHERE active"));
     }
 
     public List<Finding> findings() {
@@ -113,8 +141,12 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
         }
     }
 
-    /** Gives the jobs of replaced roles to the owner, and names the jobs that will not run. */
     public void afterLoad(Target target, Roles roles, Progress progress) {
+        adapt(target, roles, progress);
+    }
+
+    /** Gives the jobs of replaced roles to the owner, and names the jobs that will not run. */
+    static void adapt(Target target, Roles roles, Progress progress) {
         try (Connection connection = target.connect()) {
             Sql.execute(connection, alter(target, "RESET"));
             record JobRole(String name, boolean exists) {}

@@ -176,7 +176,10 @@ final class Contents {
             findings.addAll(missing.findings(schemas.runsCode()));
         }
         findings.addAll(money.findings(database.moneyLocale(), target));
-        jobs().ifPresent(found -> findings.addAll(found.findings()));
+        jobs().ifPresent(found -> {
+            findings.addAll(found.findings());
+            findings.addAll(jobs.aboutSchedules());
+        });
         serverVersion()
                 .filter(major -> major > target.major())
                 .ifPresent(major -> findings.add(new Finding(

@@ -1,5 +1,6 @@
 package io.spg99.client.transfer.file;
 
+import io.spg99.client.transfer.Finding;
 import io.spg99.client.transfer.ImportOptions;
 import io.spg99.client.transfer.SourceJobs;
 import io.spg99.client.transfer.dump.Statement;
@@ -20,6 +21,7 @@ final class FileJobs {
     private static final int MOST_NAMES = 100;
 
     private final Set<String> named = new HashSet<>();
+    private final Set<String> unsupportedSchedules = new HashSet<>();
     private Optional<String> database = Optional.empty();
     private boolean hasExtension;
     private boolean fromPlatform;
@@ -54,6 +56,11 @@ final class FileJobs {
                 if (!value("active").equals("f") && !value("database").isEmpty() && named.size() < MOST_NAMES) {
                     named.add(value("database"));
                 }
+                if (!value("active").equals("f")
+                        && SourceJobs.isUnsupported(value("schedule"))
+                        && unsupportedSchedules.size() < MOST_NAMES) {
+                    unsupportedSchedules.add(value("schedule"));
+                }
                 row.clear();
             }
         }
@@ -79,6 +86,10 @@ final class FileJobs {
                 && copy.value(3).equals("job");
         return new Rows(
                 ofJobs ? List.of(copy.written(4).replaceAll("[()\"\\s]", "").split(",", -1)) : List.of());
+    }
+
+    List<Finding> aboutSchedules() {
+        return SourceJobs.aboutSchedules(unsupportedSchedules);
     }
 
     /** Returns empty if no jobs are loaded. */

@@ -1,0 +1,116 @@
+package io.spg99.client.transfer;
+
+import static io.spg99.client.transfer.Finding.Severity.NOTE;
+import static io.spg99.client.transfer.Finding.Severity.WARNING;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The jobs that the source's server keeps for the imported database in another one. The real pg_cron exists in only one
+ * database of a server, which is usually postgres. No dump of the imported database has these jobs.
+ *
+ * @param rows the jobs, each as a JSON object with the columns of cron.job
+ */
+record CentralJobs(List<String> rows, List<Finding> findings) {
+
+    private static final CentralJobs NONE = new CentralJobs(List.of(), List.of());
+
+    private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+    /** Old versions of pg_cron lack the column jobname. */
+    private static final String READ = """
+            SELECT to_jsonb(j)::text, schedule, coalesce(to_jsonb(j) ->> 'jobname', 'job ' || jobid), active
+            FROM cron.job j WHERE database = ? ORDER BY jobid""";
+
+    private static final String INSERT = """
+            INSERT INTO cron.job (schedule, command, username, active, jobname)
+            SELECT schedule, command, username, active, jobname FROM jsonb_populate_record(NULL::cron.job, ?::jsonb)
+            RETURNING jobid""";
+
+    private record Job(String row, String schedule, String name, boolean active) {}
+
+    static CentralJobs of(Connection source, Endpoint endpoint, ImportOptions options) throws SQLException {
+        Optional<String> home = SourceJobs.areCopied(options) ? home(source) : Optional.empty();
+        String database = Sql.text(source, "SELECT current_database()");
+        if (home.isEmpty()
+                || home.get().equals(database)
+                || Sql.number(source, "SELECT count(*) FROM pg_extension WHERE extname = ?", SourceJobs.EXTENSION)
+                        > 0) {
+            return NONE;
+        }
+        try (Connection central = endpoint.with("dbname", home.get()).connect()) {
+            return read(central, home.get(), database);
+        } catch (SQLException | TransferFailure e) {
+            String cause = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+            return new CentralJobs(List.of(), List.of(incomplete(home.get(), "they cannot be read (" + cause + ")")));
+        }
+    }
+
+    /** Returns empty if the server has not loaded pg_cron. Without pg_read_all_settings, its default is the best guess. */
+    private static Optional<String> home(Connection source) throws SQLException {
+        try {
+            return Optional.of(Sql.text(source, "SELECT concat(current_setting('cron.database_name', true))"))
+                    .filter(name -> !name.isEmpty());
+        } catch (SQLException e) {
+            if (INSUFFICIENT_PRIVILEGE.equals(e.getSQLState())) {
+                return Optional.of("postgres");
+            }
+            throw e;
+        }
+    }
+
+    private static CentralJobs read(Connection central, String home, String database) throws SQLException {
+        if (Sql.number(central, "SELECT count(to_regclass('cron.job'))") == 0) {
+            return NONE;
+        }
+        Sql.execute(central, "SET row_security = on");
+        List<Job> jobs = Sql.list(
+                central,
+                READ,
+                row -> new Job(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)),
+                database);
+        List<Finding> findings = new ArrayList<>(Finding.about(
+                jobs.stream().map(Job::name).toList(),
+                NOTE,
+                "job",
+                "The source keeps these jobs in its database %s, and they arrive without their past runs"
+                        .formatted(home),
+                ""));
+        findings.addAll(SourceJobs.aboutSchedules(
+                jobs.stream().filter(Job::active).map(Job::schedule).toList()));
+        if (Sql.number(central, "SELECT row_security_active('cron.job')::int") > 0) {
+            findings.add(incomplete(home, "the user can see only its own"));
+        }
+        return new CentralJobs(jobs.stream().map(Job::row).toList(), findings);
+    }
+
+    private static Finding incomplete(String home, String cause) {
+        return new Finding(
+                WARNING,
+                "job",
+                "Jobs of pg_cron in the source's database %s may be missing, because %s.".formatted(home, cause),
+                "Import as a user that can read all of cron.job there, or schedule them again.");
+    }
+
+    /** Creates the extension with the jobs. They get new IDs, and are off like all jobs of an import. */
+    void load(Target target, Roles roles, Progress progress) {
+        if (rows.isEmpty()) {
+            return;
+        }
+        try (Connection connection = target.connect()) {
+            connection.setAutoCommit(false);
+            Sql.execute(connection, "CREATE EXTENSION " + SourceJobs.EXTENSION);
+            for (String row : rows) {
+                Sql.strings(connection, INSERT, row);
+            }
+            connection.commit();
+        } catch (SQLException e) {
+            throw TransferFailure.of("cannot create the source's jobs; --exclude-extension pg_cron leaves them out", e);
+        }
+        SourceJobs.adapt(target, roles, progress);
+    }
+}

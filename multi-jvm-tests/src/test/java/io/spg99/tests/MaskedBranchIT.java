@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -76,6 +77,8 @@ class MaskedBranchIT {
                             "pg_largeobject",
                             "pg_user_mapping",
                             "statements",
+                            "cron.job",
+                            "cron.job_run_details",
                             "index of ledger")),
                     found::toString);
         }
@@ -116,6 +119,29 @@ class MaskedBranchIT {
 
     private static void assertHas(String words, Object text) {
         assertTrue(text.toString().contains(words), text::toString);
+    }
+
+    /** Reads every route of the API's document but the stream of events, which /v2/activity repeats. */
+    private void assertNoRouteHasAValue(ApiClient key, List<String> databases) {
+        List<String> answered = new ArrayList<>();
+        for (Map.Entry<String, JsonNode> route :
+                dev.api().get("/v2/openapi.json").body().get("paths").properties()) {
+            if (!route.getValue().has("get") || route.getKey().equals("/v2/events")) {
+                continue;
+            }
+            for (String database : databases) {
+                String path = route.getKey()
+                        .replace("{tenant}", dev.get("tenant"))
+                        .replace("{database}", database)
+                        .replaceAll("[{]\\w+}", "1");
+                ApiClient.Answer answer = key.get(path);
+                assertNoValue(path + answer);
+                if (answer.status() == 200) {
+                    answered.add(path);
+                }
+            }
+        }
+        assertHas(databases.getLast() + "/jobs/1/runs", answered);
     }
 
     private String file(String script) throws IOException {
@@ -206,8 +232,8 @@ class MaskedBranchIT {
                         PreparedBranches.json(
                                 Map.of("name", "masking", "tenant", dev.get("tenant"), "database", PARENT)))
                 .body();
-        PreparedBranches ci = new PreparedBranches(
-                dev, new ApiClient(dev.get("api_url"), key.get("secret").asText()));
+        ApiClient asBranch = new ApiClient(dev.get("api_url"), key.get("secret").asText());
+        PreparedBranches ci = new PreparedBranches(dev, asBranch);
         String copy = """
                 CREATE TABLE seen AS SELECT s::text FROM pg_stats s UNION ALL SELECT s::text FROM pg_stats_ext s
                 UNION ALL SELECT m::text FROM pg_user_mappings m UNION ALL TABLE digest
@@ -220,6 +246,8 @@ class MaskedBranchIT {
 
             assertMasked("masked-ci");
             assertEquals("again", branches.text("masked-ci", "SELECT obj_description('seen'::regclass)"));
+            assertHas(PlantedValues.WORD, dev.api().get(branches.path(PARENT) + "/logs?limit=500"));
+            assertNoRouteHasAValue(asBranch, List.of(PARENT, "masked-ci"));
         } finally {
             dev.api().delete("/v2/keys/" + key.get("id").asText());
             dev.api().delete(required);

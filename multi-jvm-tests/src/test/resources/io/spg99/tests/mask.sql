@@ -10,6 +10,7 @@ UPDATE person SET email = 'user' || id || '@example.com', city = 'Zürich; 🏔'
 ALTER TABLE passport DROP scan;
 COMMIT;
 
+SELECT cron.alter_job(1, command := 'SELECT 1');
 TRUNCATE visit;
 VACUUM visit;
 SELECT lo_put(4711, 0, 'nothing');

@@ -70,3 +70,9 @@ ANALYZE;
 DELETE FROM ledger WHERE entry <> 'kept';
 COMMENT ON TABLE ledger IS 'PLANTED in pg_stat_statements';
 COMMENT ON TABLE ledger IS NULL;
+
+CREATE EXTENSION pg_cron;
+SELECT cron.schedule('0 3 1 1 *', 'SELECT ''PLANTED''::int');
+INSERT INTO cron.job_run_details (jobid, username, command, status, return_message)
+SELECT jobid, username, command, 'failed', 'ERROR:  invalid input syntax for type integer: "PLANTED"' FROM cron.job;
+DO $$ BEGIN RAISE WARNING 'for the log: %', (SELECT min(email) FROM person); END $$;

@@ -65,11 +65,19 @@ record SealStatements(Path socket, Duration limit) {
         WHERE d.oid = (SELECT min(oid) FROM pg_database) AND datdba <> member
             AND roleid = 'pg_create_subscription'::regrole""";
 
-    /** PostgreSQL does not copy a template's settings, comment, privileges or connection limit. */
+    /**
+     * PostgreSQL does not copy a template's settings, comment, privileges or connection limit. The time zone of the jobs
+     * stays, because with the real pg_cron it is a setting of the server.
+     */
     private static final String RESET_DATABASE =
             """
             WITH own AS (SELECT min(oid) AS id, 'pg_database'::regclass AS catalog FROM pg_database),
-                 settings AS (DELETE FROM pg_db_role_setting USING own WHERE setdatabase = id),
+                 zone AS (SELECT pair FROM pg_db_role_setting, own, unnest(setconfig) pair
+                          WHERE setdatabase = id AND setrole = 0 AND starts_with(lower(pair), 'cron.timezone=')),
+                 kept AS (UPDATE pg_db_role_setting SET setconfig = ARRAY[pair] FROM own, zone
+                          WHERE setdatabase = id AND setrole = 0),
+                 settings AS (DELETE FROM pg_db_role_setting USING own
+                              WHERE setdatabase = id AND (setrole <> 0 OR NOT EXISTS (TABLE zone))),
                  comments AS (DELETE FROM pg_shdescription USING own WHERE classoid = catalog AND objoid = id),
                  grantees AS (DELETE FROM pg_shdepend USING own WHERE classid = catalog AND objid = id AND deptype = 'a')
             """ + TenantDatabase.update("datacl = NULL, datconnlimit = -1, datistemplate = false");

@@ -295,6 +295,15 @@ groups:
           summary: A replication slot on {{ $labels.instance }} was dropped
           description: Its consumer needs a new slot and a new copy of the data.
           runbook_url: operations/alerts.md#spg99slotdropped
+      - alert: Spg99JobsBlocked
+        expr: max by (job, cause) (spg99_job_blocked_databases) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: No scheduled job can start in {{ $value }} databases
+          description: The cause is {{ $labels.cause }}, and 'spg99 events' names the databases.
+          runbook_url: operations/alerts.md#spg99jobsblocked
       - alert: Spg99ReadsFailing
         expr: increase(spg99_read_through_failed_reads_total[5m]) > 0
         labels:

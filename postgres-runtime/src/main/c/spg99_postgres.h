@@ -1276,7 +1276,8 @@ struct config_string
 {
     struct config_generic gen;
     char **variable;
-    char skipped[32];
+    char skipped[24];
+    GucShowHook show_hook;
     char *reset_val;
     MORE_FIELDS
 };

@@ -30,6 +30,26 @@ static bool committed;
 static char *time_zone;
 static char *database_name;
 
+/* Tools read these parameters of pg_cron. The values say how jobs run here, and a change has no effect. */
+static struct
+{
+    const char *name;
+    const char *initial;
+    char *value;
+} unused_parameters[] = {{"cron.enable_superuser_jobs", "off", NULL}, {"cron.host", "localhost", NULL},
+                         {"cron.launch_active_jobs", "on", NULL},     {"cron.log_min_messages", "warning", NULL},
+                         {"cron.log_run", "on", NULL},                {"cron.log_statement", "off", NULL},
+                         {"cron.max_running_jobs", "16", NULL},       {"cron.use_background_workers", "off", NULL}};
+
+static struct config_string *libraries;
+
+/* Migrations use the extension only if this parameter names it. The real library must never be loaded. */
+static const char *
+show_libraries(void)
+{
+    return psprintf("%s, " EXTENSION, *libraries->variable);
+}
+
 /* PostgreSQL checks a user's value as one of its own parameter. */
 static bool
 check_time_zone(char **value, void **extra, GucSource source)
@@ -47,6 +67,12 @@ define_job_parameters(void)
                                PGC_USERSET, 0, check_time_zone, NULL, NULL);
     DefineCustomStringVariable(DATABASE_NAME, "Jobs with this database count as those of the current one.", NULL,
                                &database_name, "", PGC_USERSET, 0, NULL, NULL, NULL);
+    for (size_t i = 0; i < LENGTH(unused_parameters); i++)
+        DefineCustomStringVariable(unused_parameters[i].name, "This parameter of pg_cron has no effect.", NULL,
+                                   &unused_parameters[i].value, unused_parameters[i].initial, PGC_USERSET, 0, NULL,
+                                   NULL, NULL);
+    libraries = (struct config_string *) find_option("shared_preload_libraries", false, false, ERROR);
+    libraries->show_hook = show_libraries;
 }
 
 /* Migrations create the extension only in the database that this parameter names. Any other value has priority. */

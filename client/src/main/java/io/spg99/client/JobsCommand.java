@@ -92,6 +92,10 @@ final class JobsCommand {
                 .findFirst()
                 .ifPresent(job -> call.say(
                         "'spg99 jobs %s --runs %s' shows why that job has failed.".formatted(name, job.text("id"))));
+        if (!answer.isNull("obstacle")) {
+            call.say("No job can start, because %s."
+                    .formatted(answer.at("obstacle.message").text()));
+        }
         if (!answer.isTrue("enabled")) {
             call.say("Jobs are off in %s, so none runs. %s".formatted(name, howToTurnOn(name)));
         }

@@ -69,6 +69,15 @@ class JobsCommandTest {
     }
 
     @Test
+    void theListSaysWhyNoJobCanStart() {
+        Json answer = Json.parse("""
+                {"enabled": true, "installed": true, "items": [], "obstacle": {"cause": "lock", "message": "it is locked"}}""");
+        platform.answers.put(SHOP + "/jobs", FakePlatform.good(200, answer));
+
+        assertContains(platform.run("jobs", "acme/shop").toString(), "No job can start, because it is locked.");
+    }
+
+    @Test
     void theListKeepsUsersTextInOneLineAndSaysWhenJobsAreOff() {
         answerWith(true, Json.parse(JOBS));
         Outcome on = platform.run("jobs", "acme/shop");

@@ -56,7 +56,7 @@ export class JobsPage {
     this.host = host;
     this.path = pathOf(host);
     this.offset = 0;
-    /** @type {{installed: boolean, time_zone: string, items: Job[], total: number} | undefined} */
+    /** @type {{installed: boolean, obstacle: {cause: string, message: string} | null, time_zone: string, items: Job[], total: number} | undefined} */
     this.page = undefined;
     /** @type {unknown} */
     this.problem = undefined;
@@ -127,7 +127,16 @@ export class JobsPage {
   }
 
   view() {
-    return html`${this.host.database?.jobs === false ? this.offView() : nothing} ${this.jobsView()}`;
+    return html`${this.host.database?.jobs === false ? this.offView() : this.obstacleView()} ${this.jobsView()}`;
+  }
+
+  obstacleView() {
+    const obstacle = this.page?.obstacle;
+    if (!obstacle) {
+      return nothing;
+    }
+    const cause = hasText(`jobs_cause_${obstacle.cause}`) ? t(`jobs_cause_${obstacle.cause}`) : obstacle.message;
+    return html`<section class="card jobs-off" role="status"><p class="problem">${t('jobs_blocked', { cause })}</p></section>`;
   }
 
   offView() {

@@ -67,7 +67,8 @@ class JobToolsIT {
 
     @AfterEach
     void deleteDatabases() {
-        List.of("jobs_branch", "jobs_loaded", "jobs_exported", "jobs_copied").forEach(cli::delete);
+        List.of("jobs_branch", "jobs_loaded", "jobs_exported", "jobs_copied", "jobs_central")
+                .forEach(cli::delete);
         databases.close();
     }
 
@@ -194,6 +195,43 @@ class JobToolsIT {
     }
 
     @Test
+    void givenAnOwnerThatCannotLogIn_whenJobsAreListed_thenTheCommandSaysWhyNoneStarts() throws Exception {
+        databases.create("jobs_blocked", """
+                CREATE USER deploy; GRANT CREATE ON DATABASE jobs_blocked TO deploy; SET ROLE deploy;
+                CREATE EXTENSION pg_cron; SELECT cron.schedule('1 second', 'SELECT'); RESET ROLE""");
+        databases.execute("jobs_blocked", "ALTER ROLE deploy NOLOGIN");
+
+        Awaitility.await()
+                .until(() -> get("jobs_blocked", "/jobs", 200)
+                        .at("/obstacle/cause")
+                        .asText()
+                        .equals("rights"));
+        assertContains(
+                run("jobs", cli.name("jobs_blocked")).err(), "No job can start, because the role that owns pg_cron");
+    }
+
+    @Test
+    void givenAServerThatKeepsAllJobsInOneDatabase_whenAnotherIsImported_thenItsJobsArrive() throws Exception {
+        try (SourceServer source = SourceServer.start(StockBuilds.TESTED, "cron.database_name=postgres")) {
+            source.createDatabase("shop", "");
+            source.execute("postgres", """
+                    CREATE SCHEMA cron;
+                    CREATE TABLE cron.job (jobid, schedule, command, database, username, active, jobname) AS VALUES
+                        (4, '0 3 * * *', 'VACUUM', 'shop', current_user, true, 'nightly'),
+                        (5, '0 3 * * *', 'VACUUM', 'other', current_user, true, 'far'),
+                        (6, '0 0 3 * * *', 'VACUUM', 'shop', current_user, true, 'six')""");
+
+            assertContains(
+                    run("db", "import", cli.name("jobs_central"), "--from", source.dsn("shop"))
+                            .err(),
+                    "without their past runs: nightly, six.",
+                    "schedules arrive inactive: 0 0 3 * * *.");
+        }
+        assertEquals("nightly t t owner,six f t owner", databases.query("jobs_central", JOBS));
+        assertFalse(cli.show("jobs_central").path("jobs").asBoolean());
+    }
+
+    @Test
     void givenADumpWithJobs_whenImportedAndCopiedOn_thenItsOwnJobsStayActiveAndRunOnlyWhenTurnedOn() throws Exception {
         String loaded = cli.name("jobs_loaded");
         String file = Files.writeString(directory.resolve("shop.sql"), DUMP).toString();
@@ -201,6 +239,7 @@ class JobToolsIT {
         assertContains(
                 run("db", "import", loaded, "--from", file, "--jobs", "2").err(),
                 "arrive inactive: other.",
+                "schedules arrive inactive: @reboot.",
                 "has LOGIN: gone.",
                 "are inactive: far, boot.",
                 "has 5 scheduled jobs, in the time zone Asia/Tokyo",

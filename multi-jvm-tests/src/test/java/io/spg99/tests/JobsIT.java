@@ -25,6 +25,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.postgresql.PGConnection;
 
 /** Scheduled jobs on a whole platform. JobTablesTest and JobSchedulerTest have the single rules. */
 @Slow
@@ -103,6 +104,9 @@ class JobsIT {
     void givenJobs_whenServersSleepMoveAndAreKilled_thenNoTimeRunsTwiceAndEachMissingOneIsRecorded() throws Exception {
         createWithJob("sleeper", "* * * * *");
         execute("sleeper", "SELECT cron.schedule('bad', '* * * * *', 'SELECT 1 / 0')");
+        execute("sleeper", "SELECT cron.schedule('news', '* * * * *', 'NOTIFY news')");
+        Connection listener = dev.connect("sleeper");
+        listener.createStatement().execute("LISTEN news");
         dev.api().stop("demo", "sleeper");
         Instant due = Instant.parse(describe("sleeper").path("next_job_at").asText());
 
@@ -144,6 +148,13 @@ class JobsIT {
                         .body()
                         .findValuesAsText("reason")
                         .contains("job \"bad\" has failed with SQLSTATE 22012"));
+        try (listener) {
+            assertEquals(
+                    "news",
+                    listener.unwrap(PGConnection.class)
+                            .getNotifications((int) Limits.HANG.toMillis())[0]
+                            .getName());
+        }
         assertEquals(1, number("sleeper", "SELECT count(*) FROM tick WHERE due = '" + due + "'"));
         execute("sleeper", "DROP EXTENSION pg_cron");
 
@@ -165,7 +176,15 @@ class JobsIT {
         awaitMoreTicks("parent");
         JsonNode branch = call("PUT", "branch", "{\"from\": {\"database\": \"parent\"}}");
         assertEquals(List.of("jobs"), branch.path("losses").findValuesAsText("kind"));
+        execute(
+                "parent",
+                "ALTER DATABASE parent SET cron.timezone = 'Asia/Tokyo'; ALTER DATABASE parent SET work_mem = 77");
         execute("parent", "CREATE DATABASE copy TEMPLATE parent");
+        assertEquals(
+                1,
+                number(
+                        "copy",
+                        "SELECT count(*) FROM pg_db_role_setting WHERE setconfig = '{cron.timezone=Asia/Tokyo}'"));
         String restore = call("POST", "parent/restore", "{\"at\": \"now\"}")
                 .path("operation_id")
                 .asText();

@@ -10,6 +10,7 @@ import io.spg99.compute.generation.ComputeNode;
 import io.spg99.compute.replica.ReplicaHost;
 import io.spg99.compute.replica.ReplicaPlacement;
 import io.spg99.compute.role.SharedRoles;
+import io.spg99.gateway.client.ListenerService;
 import io.spg99.gateway.pool.ConnectionPools;
 import io.spg99.gateway.pool.PoolsSettings;
 import io.spg99.lifecycle.autoscale.AutoscalerSettings;
@@ -62,6 +63,9 @@ import org.slf4j.LoggerFactory;
 
 /** Runs Database actors and their PostgreSQL servers on this node. */
 final class ComputeRole {
+
+    /** How long the jobs of a new writer wait for listeners. */
+    private static final Duration LISTENERS_LIMIT = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
@@ -153,11 +157,13 @@ final class ComputeRole {
                         .with(history(systemTimeline.recovery()).with(deletions(catalog)))
                         .with(startReplicaServices())
                         .with(SchedulerServices.from(
-                                node.config(),
-                                storage.compute().orElseThrow()::hasWaitingStarts,
-                                () -> Feature.JOBS.require(
-                                        catalog, format -> NodeList.membersWithout(node.system(), format)),
-                                node.resources().meters())),
+                                        node.config(),
+                                        storage.compute().orElseThrow()::hasWaitingStarts,
+                                        () -> Feature.JOBS.require(
+                                                catalog, format -> NodeList.membersWithout(node.system(), format)),
+                                        node.resources().meters())
+                                .withListeners(
+                                        id -> ListenerService.awaitListeners(node.system(), id, LISTENERS_LIMIT))),
                 moves.states());
         moves.start(node, databases);
         // The node opens only when it is warm. A node without seeds is alone, and nothing moves to it.

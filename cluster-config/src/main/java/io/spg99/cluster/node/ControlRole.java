@@ -148,7 +148,9 @@ final class ControlRole {
                 Optional.of(unknownTimelines(catalog, formats)));
         startApi(apiSettings(), services);
         new Reconciler(catalog, databases).keepRunning(system, RECONCILE_INTERVAL);
-        new JobWaker(catalog, databases, system, ClusterClock.CLOCK).keepRunning();
+        JobWaker jobs = new JobWaker(catalog, databases, system, ClusterClock.CLOCK);
+        jobs.metric().register(node.resources().meters());
+        jobs.keepRunning();
         PatchGate.start(node, catalog, nodes::membersWithout);
         node.spawn(
                 GroupDrainer.create(catalog, new GatedHistories(databases, formats), health.groups()), "group-drainer");

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.image.StartFiles;
+import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
 import io.spg99.compute.slot.SlotSetup;
 import io.spg99.compute.statement.RunningStatement;
@@ -61,8 +62,15 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
                 ManagedConfiguration.apply(connection, spec);
             }
             LibraryParameters.grant(connection, spec.libraries());
-            if (spec.configured() != spec.wantedVersion() && DatabaseCtype.isOld(connection, spec)) {
-                DatabaseCtype.renew(spec, socket(writer));
+            if (spec.configured() != spec.wantedVersion()) {
+                if (DatabaseCtype.isOld(connection, spec)) {
+                    DatabaseCtype.renew(spec, socket(writer));
+                }
+                CronExtension.update(socket(writer), spec.databaseName())
+                        .ifPresent(sqlState -> LOG.warn(
+                                "pg_cron cannot be updated, so only its owner can change jobs: database={} sqlstate={}",
+                                spec.databaseId(),
+                                sqlState));
             }
             if (spec.logical()) {
                 SlotSetup.restore(connection, spec.databaseName(), spec.roleName());

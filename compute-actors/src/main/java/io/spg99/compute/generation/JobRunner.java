@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import io.spg99.compute.generation.InternalCommand.Timer;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
 import io.spg99.compute.job.JobRun;
 import io.spg99.compute.job.JobRun.Outcome;
@@ -13,10 +14,12 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -44,6 +47,12 @@ final class JobRunner {
 
     /** The runs whose outcome is not in the tables yet. */
     private final List<JobRun> runs = new ArrayList<>();
+
+    /** The runs whose job the last poll has not found. */
+    private List<JobRun> unscheduled = List.of();
+
+    /** The runs that have changed jobs themselves. A job that unschedules itself is not cancelled. */
+    private final Set<JobRun> changingJobs = new HashSet<>();
 
     /** The files of the waiting sessions, by the number of the report that has their changes. */
     private final NavigableMap<Long, List<Path>> unanswered = new TreeMap<>();
@@ -105,7 +114,7 @@ final class JobRunner {
     /** Other messages can name the machine's files. */
     private static String describe(IOException failure) {
         return failure instanceof QuietSession.Refusal refusal
-                ? "SQLSTATE " + refusal.error().sqlState()
+                ? JobObstacle.SQLSTATE + refusal.error().sqlState()
                 : "no usable answer";
     }
 
@@ -121,11 +130,24 @@ final class JobRunner {
         if (!context.isServing()) {
             return;
         }
+        runs.stream()
+                .filter(run -> JobSignals.hasSession(polled.files(), run.pid()))
+                .forEach(changingJobs::add);
         JobReport report;
         if (polled.state().isPresent()) {
-            runs.removeAll(polling.ended().keySet());
-            polled.state().get().claimed().forEach(this::start);
-            report = report(polled.state().get(), polling, runs, context.now());
+            JobTables.State state = polled.state().get();
+            runs.removeIf(run ->
+                    polling.ended().containsKey(run) && !state.unrecorded().contains(run));
+            changingJobs.retainAll(runs);
+            if (!state.unrecorded().isEmpty()) {
+                context.timers().startSingleTimer(Timer.RECORD_JOB_PROCESSES, AFTER_FAILURE);
+            }
+            cancelUnscheduled(state.unscheduled());
+            state.claimed().forEach(this::start);
+            List<JobRun> running = runs.stream()
+                    .filter(run -> !state.unrecorded().contains(run))
+                    .toList();
+            report = report(state, polling, running, context.now());
         } else {
             report = failure(polled.problem().orElseThrow());
         }
@@ -151,6 +173,21 @@ final class JobRunner {
         onPolled(new StepResult.JobsPolled(List.of(), Optional.empty(), Optional.of("no answer")));
     }
 
+    /** A session writes its file just after its commit, so only a second poll can tell who has removed the job. */
+    private void cancelUnscheduled(List<JobRun> found) {
+        for (JobRun run : found) {
+            if (changingJobs.contains(run)) {
+                continue;
+            }
+            if (unscheduled.contains(run)) {
+                run.cancel(context.now());
+            } else {
+                context.timers().startSingleTimer(Timer.RECORD_JOB_PROCESSES, PAUSE);
+            }
+        }
+        unscheduled = found;
+    }
+
     private void start(JobRun run) {
         run.start(
                 server.address().socket().orElseThrow(),
@@ -169,7 +206,8 @@ final class JobRunner {
 
     private static JobReport report(
             JobTables.State state, JobTables.Request request, List<JobRun> running, Instant now) {
-        Map<JobRun, Outcome> recorded = request.ended();
+        Map<JobRun, Outcome> recorded = new HashMap<>(request.ended());
+        state.unrecorded().forEach(recorded::remove);
         // A job that is due and was not claimed would otherwise make the owner ask again at once.
         boolean stuck = request.claimSince().isPresent() && state.claimed().isEmpty();
         List<String> failures = new ArrayList<>();
@@ -180,7 +218,7 @@ final class JobRunner {
         return new JobReport(
                 state.next(),
                 state.nextFree()
-                        .filter(time -> running.size() < JobTables.MOST_RUNS)
+                        .flatMap(time -> JobTables.roomFrom(running, now).map(room -> room.isAfter(time) ? room : time))
                         .map(time -> stuck && !time.isAfter(request.now()) ? PAUSE : Duration.between(now, time)),
                 running.stream().map(JobRun::label).toList(),
                 state.interval(),

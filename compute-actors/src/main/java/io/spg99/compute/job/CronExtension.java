@@ -1,31 +1,64 @@
 package io.spg99.compute.job;
 
+import io.spg99.storage.agent.QuietSession;
 import io.spg99.storage.file.ClassPathText;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The files of our own extension pg_cron. They replace those of the real one, which would need its background worker. */
 public final class CronExtension {
 
     public static final String NAME = "pg_cron";
 
+    /** These files also run in an extension that an earlier release has created. */
+    private static final String[] FUNCTIONS = {"schedules.sql", "checks.sql", "functions.sql", "scheduler.sql"};
+
+    private static final String IS_OLD = """
+            SELECT 1 FROM pg_extension e WHERE extname = 'pg_cron' AND NOT EXISTS (
+                SELECT FROM pg_depend JOIN pg_namespace n ON n.oid = objid
+                WHERE classid = 'pg_namespace'::regclass AND refobjid = e.oid AND deptype = 'e' AND nspname = 'cron_internal')""";
+
+    /** Earlier releases have granted these, so a role with BYPASSRLS could change every job. */
+    private static final String REVOKE = """
+            REVOKE INSERT, UPDATE, DELETE ON cron.job FROM PUBLIC;
+            REVOKE USAGE ON SEQUENCE cron.jobid_seq FROM PUBLIC""";
+
     private CronExtension() {}
 
     /** Returns the text of each file by its name. */
     public static Map<String, String> files() {
-        String script = Stream.of("begin.sql", "schedules.sql", "jobs.sql", "scheduler.sql")
-                .map(CronExtension::read)
-                .collect(Collectors.joining("\n"));
+        String script = read("begin.sql", "tables.sql") + read(FUNCTIONS) + read("end.sql");
         return Map.of(NAME + ".control", read(NAME + ".control"), NAME + "--1.6.sql", script);
     }
 
-    /** Returns the statements that bring the extension of an earlier release up to date. */
-    static String update() {
-        return read("scheduler.sql");
+    /**
+     * Brings the extension of an earlier release up to date. Blocks.
+     *
+     * @return the SQLSTATE if that has failed, as it can after the owner has changed the extension's objects. The
+     *     privileges are revoked in a transaction of their own, so only the owner can then change jobs
+     */
+    public static Optional<String> update(Path socket, String database) throws IOException {
+        // Only a prepared transaction can hold a lock before the first client.
+        try (QuietSession session = QuietSession.open(socket, database, "-c lock_timeout=2s")) {
+            if (session.run(IS_OLD, 100).orThrow().isEmpty()) {
+                return Optional.empty();
+            }
+            Optional<QuietSession.ServerError> revocation =
+                    session.run(REVOKE, 0).error();
+            return session.run(read("before-update.sql") + read(FUNCTIONS) + read("after-update.sql"), 0)
+                    .error()
+                    .or(() -> revocation)
+                    .map(QuietSession.ServerError::sqlState);
+        }
     }
 
-    private static String read(String name) {
-        return ClassPathText.read(CronExtension.class, name);
+    private static String read(String... names) {
+        return Arrays.stream(names)
+                .map(name -> ClassPathText.read(CronExtension.class, name))
+                .collect(Collectors.joining());
     }
 }

@@ -29,7 +29,9 @@ public final class JobRun {
     }
 
     /** @param label names the job in a sentence, as in {@code job "cleanup"} or {@code job 7} */
-    record Claim(long id, long jobId, String label, String role, String command, Instant dueAt) {}
+    record Claim(long id, long jobId, String label, String role, String command, Instant dueAt, Instant claimedAt) {}
+
+    private static final Duration SHORT = Duration.ofMinutes(1);
 
     private final Claim claim;
 
@@ -40,6 +42,7 @@ public final class JobRun {
 
     private volatile int pid;
     private volatile boolean withdrawn;
+    private volatile Optional<Thread> thread = Optional.empty();
 
     JobRun(Claim claim, Optional<String> refusal) {
         this.claim = claim;
@@ -62,8 +65,13 @@ public final class JobRun {
         return claim.dueAt();
     }
 
+    /** From this time on, the run no longer counts against {@link JobTables#MOST_SHORT_RUNS}. */
+    Instant longFrom() {
+        return claim.claimedAt().plus(SHORT);
+    }
+
     /** Returns 0 until the session is open. */
-    int pid() {
+    public int pid() {
         return pid;
     }
 
@@ -72,16 +80,23 @@ public final class JobRun {
         withdrawn = true;
     }
 
+    /** Closes the session, which the server notices within a second. The message is that of pg_cron. */
+    public void cancel(Instant now) {
+        withdraw();
+        outcome.complete(new Outcome(Optional.of("57014"), "job canceled", now));
+        thread.ifPresent(Thread::interrupt);
+    }
+
     /** Runs the command on a thread of its own, which also calls {@code onEnded}. */
     public void start(Path socket, String database, InstantSource clock, Runnable onEnded) {
-        Thread.startVirtualThread(() -> {
+        thread = Optional.of(Thread.startVirtualThread(() -> {
             try {
                 outcome.complete(run(socket, database, clock));
             } finally {
                 outcome.complete(Outcome.stopped(clock.instant()));
                 onEnded.run();
             }
-        });
+        }));
     }
 
     /** Returns empty while the run goes on. */
@@ -100,7 +115,7 @@ public final class JobRun {
         if (refusal.isPresent()) {
             return new Outcome(Optional.of("42501"), "ERROR:  " + refusal.get(), clock.instant());
         }
-        String options = "-c cron.due_at=" + claim.dueAt();
+        String options = "-c client_connection_check_interval=1000 -c cron.due_at=" + claim.dueAt();
         try (QuietSession session = QuietSession.open(socket, database, claim.role(), "pg_cron", options)) {
             pid = session.pid();
             return withdrawn

@@ -13,7 +13,7 @@ import java.util.stream.StreamSupport;
 public final class JobSignals {
 
     private static final String CHANGED = "spg99_owner: jobs have changed";
-    private static final String FILES = "spg99_jobs.*";
+    private static final String PREFIX = "spg99_jobs.";
     private static final String JOBS_OFF = "spg99_no_jobs";
 
     /** More files than this are left for the next poll. */
@@ -27,11 +27,16 @@ public final class JobSignals {
 
     /** Blocks. */
     public static List<Path> waiting(Path pgdata) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(pgdata, FILES)) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(pgdata, PREFIX + "*")) {
             return StreamSupport.stream(files.spliterator(), false)
                     .limit(MOST_FILES)
                     .toList();
         }
+    }
+
+    /** Whether one of these files is that of the session with this process ID. */
+    public static boolean hasSession(List<Path> files, int pid) {
+        return files.stream().anyMatch(file -> file.getFileName().toString().startsWith(PREFIX + pid + "."));
     }
 
     /** Lets the sessions continue, with a warning if jobs are off. Blocks. */

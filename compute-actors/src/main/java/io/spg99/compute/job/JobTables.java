@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -30,10 +32,13 @@ import java.util.stream.Stream;
 public record JobTables(Path socket, String database, String tenantRole) {
 
     /** The most runs of one database at a time. */
-    public static final int MOST_RUNS = 4;
+    public static final int MOST_RUNS = 16;
+
+    /** The most runs that have begun within the last minute. Jobs that are due together would otherwise overload the server. */
+    static final int MOST_SHORT_RUNS = 4;
 
     /** A command has at most 1 MiB, and twice that as digits. */
-    private static final int RESULT_BYTES = (2 * MOST_RUNS + 1) << 20;
+    private static final int RESULT_BYTES = (2 * MOST_SHORT_RUNS + 1) << 20;
 
     private static final int LONGEST_MESSAGE = 8000;
     private static final int LONGEST_LABEL = 220;
@@ -49,9 +54,6 @@ public record JobTables(Path socket, String database, String tenantRole) {
 
     private static final String OWNER = MARK + "SELECT " + hexOf("pg_catalog.pg_get_userbyid(extowner)")
             + " FROM pg_catalog.pg_extension WHERE extname = '" + CronExtension.NAME + "'";
-
-    private static final String IS_UP_TO_DATE = MARK
-            + "SELECT 1 FROM pg_attribute WHERE attrelid = to_regclass('cron.job_plan') AND attname = 'planned_at'";
 
     private static final String MAY_BECOME = MARK + """
             SELECT rolcanlogin, NOT rolsuper AND pg_catalog.pg_has_role(SESSION_USER, oid, 'SET')
@@ -73,16 +75,29 @@ public record JobTables(Path socket, String database, String tenantRole) {
      * @param next the earliest time of any job
      * @param nextFree the same among the jobs that are not running
      * @param interval the label of a job whose schedule is in seconds
+     * @param unrecorded the ended runs whose row a user has locked
+     * @param unscheduled the runs whose job is gone
      */
     public record State(
             List<JobRun> claimed,
             List<String> lost,
             Optional<Instant> next,
             Optional<Instant> nextFree,
-            Optional<String> interval) {
+            Optional<String> interval,
+            List<JobRun> unrecorded,
+            List<JobRun> unscheduled) {
 
         static final State NO_EXTENSION =
                 new State(List.of(), List.of(), Optional.empty(), Optional.empty(), Optional.empty());
+
+        public State(
+                List<JobRun> claimed,
+                List<String> lost,
+                Optional<Instant> next,
+                Optional<Instant> nextFree,
+                Optional<String> interval) {
+            this(claimed, lost, next, nextFree, interval, List.of(), List.of());
+        }
     }
 
     /** Records the outcomes, plans changed jobs and claims runs, in one transaction. */
@@ -115,10 +130,6 @@ public record JobTables(Path socket, String database, String tenantRole) {
     }
 
     private static State poll(QuietSession session, Request request) throws IOException {
-        if (session.run(IS_UP_TO_DATE, RESULT_BYTES).orThrow().isEmpty()) {
-            // A lock or an event trigger can refuse this. The jobs then run as before, and the next poll tries again.
-            session.run(MARK + CronExtension.update(), RESULT_BYTES);
-        }
         List<List<String>> rows = session.run(statements(request), RESULT_BYTES).orThrow();
         try {
             List<JobRun> claimed = new ArrayList<>();
@@ -129,7 +140,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
                         label(row.get(3)),
                         text(row.get(4)),
                         text(row.get(5)),
-                        time(row.get(6)).orElseThrow());
+                        time(row.get(6)).orElseThrow(),
+                        request.now());
                 claimed.add(new JobRun(claim, whyNotAs(session, claim.role())));
             }
             List<String> lost = marked(rows, "lost", MOST_RUNS).stream()
@@ -145,7 +157,9 @@ public record JobTables(Path socket, String database, String tenantRole) {
                     lost,
                     unplanned.or(() -> time(next.get(0))),
                     unplanned.or(() -> time(next.get(1))),
-                    Optional.of(label(next.get(2))).filter(label -> !label.isEmpty()));
+                    Optional.of(label(next.get(2))).filter(label -> !label.isEmpty()),
+                    named(rows, "unrecorded", request.ended().keySet(), JobRun::id),
+                    named(rows, "unscheduled", request.running(), JobRun::jobId));
         } catch (RuntimeException e) {
             throw new IOException("the functions or tables of pg_cron have been changed", e);
         }
@@ -160,9 +174,23 @@ public record JobTables(Path socket, String database, String tenantRole) {
     }
 
     private static int room(Request request) {
-        return request.claimSince().isPresent() ? MOST_RUNS - request.running().size() : 0;
+        int shortRuns = endsOfShortRuns(request.running(), request.now()).size();
+        int free = Math.min(MOST_RUNS - request.running().size(), MOST_SHORT_RUNS - shortRuns);
+        return request.claimSince().isPresent() ? Math.max(0, free) : 0;
     }
 
+    /** Returns from when another run may start beside these, or empty if one of them must end first. */
+    public static Optional<Instant> roomFrom(List<JobRun> running, Instant now) {
+        List<Instant> ends = endsOfShortRuns(running, now);
+        return Optional.of(ends.size() < MOST_SHORT_RUNS ? Instant.MIN : Collections.min(ends))
+                .filter(any -> running.size() < MOST_RUNS);
+    }
+
+    private static List<Instant> endsOfShortRuns(List<JobRun> running, Instant now) {
+        return running.stream().map(JobRun::longFrom).filter(now::isBefore).toList();
+    }
+
+    /** Each argument has its exact type. Otherwise a role with CREATE on the schema could add a better match. */
     private static String statements(Request request) {
         String now = literal(request.now());
         // The database may have been created, or its jobs turned on, by a clock that was ahead.
@@ -170,19 +198,29 @@ public record JobTables(Path socket, String database, String tenantRole) {
                 .filter(time -> !ClusterClock.isAhead(time, request.now()))
                 .orElse(Instant.EPOCH));
         List<String> all = new ArrayList<>();
+        // The functions could not catch the failure of a deferred trigger.
+        all.add("SET CONSTRAINTS ALL IMMEDIATE");
         request.ended()
-                .forEach((run, outcome) -> all.add("SELECT cron.record_run(%d, nullif(%d, 0), '%s', %s, %s)"
-                        .formatted(
-                                run.id(),
-                                run.pid(),
-                                outcome.sqlState().isPresent() ? "failed" : "succeeded",
-                                literal(ShownText.shortened(outcome.message(), LONGEST_MESSAGE)),
-                                literal(outcome.at()))));
+                .forEach((run, outcome) ->
+                        all.add("SELECT cron.record_run(%d::bigint, nullif(%d, 0), '%s'::text, %s, %s)"
+                                .formatted(
+                                        run.id(),
+                                        run.pid(),
+                                        outcome.sqlState().isPresent() ? "failed" : "succeeded",
+                                        literal(ShownText.shortened(outcome.message(), LONGEST_MESSAGE)),
+                                        literal(outcome.at()))));
         request.running()
                 .forEach(run -> all.add(
-                        "SELECT cron.record_run(%d, nullif(%d, 0), NULL, NULL, NULL)".formatted(run.id(), run.pid())));
-        all.add("SELECT 'lost', %s FROM cron.fail_lost_runs(%s, %s) LIMIT %d"
-                .formatted(labelOf(""), array(request.running(), JobRun::id), now, MOST_RUNS));
+                        "SELECT cron.record_run(%d::bigint, nullif(%d, 0), NULL::text, NULL::text, NULL::timestamptz)"
+                                .formatted(run.id(), run.pid())));
+        String ended = array(request.ended().keySet(), JobRun::id);
+        all.add("SELECT 'unrecorded', runid FROM cron.job_run_details WHERE runid = ANY (%s) AND status = 'running'"
+                .formatted(ended));
+        all.add(
+                "SELECT 'unscheduled', r.id FROM unnest(%s) r (id) WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = r.id)"
+                        .formatted(array(request.running(), JobRun::jobId)));
+        all.add("SELECT 'lost', %s FROM cron.fail_lost_runs(%s || %s, %s) LIMIT %d"
+                .formatted(labelOf(""), array(request.running(), JobRun::id), ended, now, MOST_RUNS));
         all.add("SELECT 'more', cron.plan_jobs(%s, %s)".formatted(now, since));
         all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM cron.claim_runs(%s, %s, %s, %d)"
                 .formatted(
@@ -221,6 +259,17 @@ public record JobTables(Path socket, String database, String tenantRole) {
                 .toList();
     }
 
+    private static List<JobRun> named(
+            List<List<String>> rows, String mark, Collection<JobRun> runs, ToLongFunction<JobRun> number) {
+        List<Long> numbers = marked(rows, mark, MOST_RUNS).stream()
+                .map(row -> Long.valueOf(row.get(1)))
+                .toList();
+        return runs.stream()
+                .filter(run -> numbers.contains(number.applyAsLong(run)))
+                .limit(MOST_RUNS)
+                .toList();
+    }
+
     private static String labelOf(String row) {
         return hexOf("'job ' || coalesce('\"' || left(%1$sjobname, 100) || '\"', %1$sjobid::text)".formatted(row));
     }
@@ -239,11 +288,14 @@ public record JobTables(Path socket, String database, String tenantRole) {
     }
 
     private static String literal(Instant time) {
-        return "'" + time.truncatedTo(ChronoUnit.MILLIS) + "'";
+        return "'" + time.truncatedTo(ChronoUnit.MILLIS) + "'::timestamptz";
     }
 
-    private static String array(List<JobRun> runs, ToLongFunction<JobRun> number) {
-        return runs.stream().mapToLong(number).mapToObj(Long::toString).collect(Collectors.joining(",", "'{", "}'"));
+    private static String array(Collection<JobRun> runs, ToLongFunction<JobRun> number) {
+        return runs.stream()
+                .mapToLong(number)
+                .mapToObj(Long::toString)
+                .collect(Collectors.joining(",", "'{", "}'::bigint[]"));
     }
 
     private static String text(String digits) {

@@ -10,3 +10,4 @@ BEGIN
 END $$;
 
 CREATE SCHEMA cron;
+CREATE SCHEMA cron_internal;

@@ -1,22 +1,57 @@
 -- What the agent calls, in a session of the extension's owner (JobTables.java). It passes the time, so tests can too.
--- The agent also runs this file in an extension that an earlier release has created. It must add no object there, because
--- that would not belong to the extension.
+-- An earlier release calls the functions of the schema cron after a rollback, so their signatures must stay.
 
 ALTER TABLE cron.job_plan
     -- A plan that was made in the future shows that the clock has been set back.
-    ADD COLUMN planned_at timestamptz,
+    ADD COLUMN IF NOT EXISTS planned_at timestamptz,
     -- The due times that have had their run. The clock can reach them a second time.
-    ADD COLUMN ran tstzmultirange NOT NULL DEFAULT '{}';
+    ADD COLUMN IF NOT EXISTS ran tstzmultirange NOT NULL DEFAULT '{}';
 
--- Earlier releases have only the runs to tell which times have passed. A run starts within a minute of its due time,
--- unless its message names that time. The plan may be of any age, so it is checked once.
-UPDATE cron.job_plan p SET planned_at = 'infinity', ran = (
-    SELECT coalesce(range_agg(tstzrange(coalesce(late, start_time - interval '1 minute'), coalesce(late, start_time), '[]')), '{}')
-        + multirange(tstzrange('-infinity', least(now(), p.next_at - interval '1 ms'), '[]'))
-    FROM cron.job_run_details,
-        LATERAL (SELECT substring(return_message FROM 'late run for all times since ([0-9: .-]{23}[+]00)$')::timestamptz) l (late)
-    WHERE jobid = p.jobid AND start_time > now())
-WHERE planned_at IS NULL;
+-- Writes to a table on which users may have triggers and constraints, and returns whether that has worked. A failure must
+-- not stop other jobs, so the statement is repeated without triggers if the session may turn them off.
+-- The statement runs with the owner's search_path, and has the run as $1.
+CREATE FUNCTION cron_internal.try_write(statement text, run cron.job_run_details DEFAULT NULL) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    usual_role text := current_setting('session_replication_role');
+    failure text;
+BEGIN
+    BEGIN
+        PERFORM set_config('search_path', cron_internal.trigger_path(), true);
+        EXECUTE statement USING run;
+        RETURN true;
+    EXCEPTION WHEN OTHERS OR query_canceled THEN
+        failure := SQLSTATE;
+        RAISE WARNING 'pg_cron cannot write to its table: %', SQLERRM;
+    END;
+    SET LOCAL session_replication_role = replica;
+    IF run.status IS NOT NULL THEN
+        run.return_message := concat_ws('; ', run.return_message,
+            format('a trigger has failed with SQLSTATE %s and was skipped', failure));
+    END IF;
+    EXECUTE statement USING run;
+    -- A trigger that is too slow would use up the time of the whole poll.
+    IF failure <> '57014' THEN
+        PERFORM set_config('session_replication_role', usual_role, true);
+    END IF;
+    RETURN true;
+EXCEPTION WHEN OTHERS THEN
+    RETURN false;
+END $$;
+
+-- Without an outcome, only the process ID is stored. A note that the claim has left follows the message.
+CREATE FUNCTION cron_internal.update_runs(runs bigint[], pid int, outcome text, message text, at timestamptz) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    run cron.job_run_details;
+BEGIN
+    SELECT pid, outcome, message, at INTO run.job_pid, run.status, run.return_message, run.end_time;
+    RETURN cron_internal.try_write(format($sql$
+        UPDATE cron.job_run_details
+        SET job_pid = coalesce(($1).job_pid, job_pid), status = coalesce(($1).status, status), end_time = ($1).end_time,
+            return_message = nullif(pg_catalog.concat_ws('; ', ($1).return_message, return_message), '')
+        WHERE runid = ANY (%L::bigint[])$sql$, runs), run);
+END $$;
 
 CREATE OR REPLACE FUNCTION cron.can_run(job cron.job) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
@@ -39,13 +74,28 @@ DECLARE
     most constant int := 500;
     planned int;
     replanned int;
+    unusable bigint[];
+    renamed bigint[];
 BEGIN
     PERFORM cron.enable_triggers_always();
-    -- A restore without triggers can bring jobs that cannot run here.
-    UPDATE cron.job SET active = false
-    WHERE jobid IN (SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
-                    WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron.can_run(j) END);
-    DELETE FROM cron.job_plan p WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = p.jobid);
+    -- Earlier releases have only the runs to tell which times have passed. A run starts within a minute of its due time,
+    -- unless its message names that time. The plan may be of any age, so it is checked once.
+    UPDATE cron.job_plan p SET planned_at = 'infinity', ran = (
+        SELECT coalesce(range_agg(tstzrange(coalesce(late, start_time - interval '1 minute'), coalesce(late, start_time), '[]')), '{}')
+            + multirange(tstzrange('-infinity', least(at, p.next_at - interval '1 ms'), '[]'))
+        FROM cron.job_run_details,
+            LATERAL (SELECT substring(return_message FROM 'late run for all times since ([0-9: .-]{23}[+]00)$')::timestamptz) l (late)
+        WHERE jobid = p.jobid AND start_time > at)
+    WHERE planned_at IS NULL;
+    -- A restore without triggers can bring jobs that cannot run here. They get no plan, even if they stay active.
+    unusable := ARRAY(SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
+                      WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron.can_run(j) END);
+    IF unusable <> '{}' THEN
+        IF cron_internal.try_write(format('UPDATE cron.job SET active = false WHERE jobid = ANY (%L::bigint[])', unusable)) THEN
+            unusable := ARRAY(SELECT jobid FROM cron.job WHERE jobid = ANY (unusable) AND active);
+        END IF;
+    END IF;
+    DELETE FROM cron.job_plan p WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = p.jobid) OR jobid = ANY (unusable);
     DELETE FROM cron.job_change c WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = c.jobid);
     -- The platform notices a corrected clock at the next full minute, so the times since the last one are still due.
     -- If the clock is behind now, the time of the old plan in "ran" prevents a late run after its correction.
@@ -64,35 +114,54 @@ BEGIN
             LATERAL (SELECT CASE WHEN j.active THEN j.schedule END) w (wanted),
             LATERAL (SELECT (p.schedule, p.time_zone) IS NOT DISTINCT FROM (wanted, cron.time_zone())) u (unchanged)
         WHERE (j.active OR j.database = current_database() OR p.jobid IS NOT NULL) AND (NOT unchanged OR p.next_at < since)
+            AND jobid <> ALL (unusable)
         LIMIT most) outdated
     ON CONFLICT (jobid) DO UPDATE SET schedule = excluded.schedule, time_zone = excluded.time_zone,
         next_at = excluded.next_at, is_interval = excluded.is_interval, planned_at = at;
     GET DIAGNOSTICS planned = ROW_COUNT;
-    UPDATE cron.job SET database = current_database()
-    WHERE jobid IN (SELECT jobid FROM cron.job j JOIN cron.job_plan USING (jobid) WHERE database <> current_database()
-                    LIMIT most FOR UPDATE OF j SKIP LOCKED);
+    renamed := ARRAY(SELECT jobid FROM cron.job j JOIN cron.job_plan USING (jobid) WHERE database <> current_database()
+                     LIMIT most FOR UPDATE OF j SKIP LOCKED);
+    IF renamed <> '{}' THEN
+        PERFORM cron_internal.try_write(
+            format('UPDATE cron.job SET database = current_database() WHERE jobid = ANY (%L::bigint[])', renamed));
+    END IF;
     RETURN most IN (planned, replanned);
 END $$;
 
--- Without an outcome, only the process ID is stored. A note that the claim has left follows the message.
+-- Leaves a row that a user has locked. The agent sees that, and calls again later.
 CREATE OR REPLACE FUNCTION cron.record_run(run bigint, pid int, outcome text, message text, at timestamptz) RETURNS void
-LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
-    UPDATE cron.job_run_details
-    SET job_pid = pid, status = coalesce(outcome, status), end_time = at,
-        return_message = nullif(concat_ws('; ', message, return_message), '')
-    WHERE runid = run AND status = 'running' AND (outcome IS NOT NULL OR job_pid IS DISTINCT FROM pid)
-$$;
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    PERFORM FROM cron.job_run_details
+    WHERE runid = run AND status = 'running' AND (outcome IS NOT NULL OR job_pid IS DISTINCT FROM pid) FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+        RETURN;
+    END IF;
+    LOCK cron.job_run_details IN ROW EXCLUSIVE MODE;
+    IF NOT cron_internal.update_runs(ARRAY[run], pid, outcome, message, at) AND outcome IS NOT NULL THEN
+        -- The row would later count as a run that a crash has ended.
+        RAISE WARNING 'run % of pg_cron has %, which cannot be recorded', run, outcome;
+        PERFORM cron_internal.try_write(format('DELETE FROM cron.job_run_details WHERE runid = %s', run));
+    END IF;
+END $$;
 
 -- Records as failed the runs that this server is not running, and returns their jobs.
 CREATE OR REPLACE FUNCTION cron.fail_lost_runs(running bigint[], at timestamptz) RETURNS TABLE (jobid bigint, jobname text)
-LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
-    WITH lost AS (
-        UPDATE cron.job_run_details
-        SET status = 'failed', end_time = at, return_message = concat_ws('; ', 'server restarted', return_message)
-        WHERE status IN ('starting', 'running', 'sending', 'connecting') AND runid <> ALL (running)
-        RETURNING jobid)
-    SELECT jobid, jobname FROM lost JOIN cron.job USING (jobid)
-$$;
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    lost bigint[] := ARRAY(
+        SELECT runid FROM cron.job_run_details
+        WHERE status IN ('starting', 'running', 'sending', 'connecting') AND runid <> ALL (running) FOR UPDATE SKIP LOCKED);
+BEGIN
+    IF lost = '{}' THEN
+        RETURN;
+    END IF;
+    LOCK cron.job_run_details IN ROW EXCLUSIVE MODE;
+    IF cron_internal.update_runs(lost, NULL::int, 'failed', 'server restarted', at) THEN
+        RETURN QUERY SELECT j.jobid, j.jobname FROM cron.job_run_details r JOIN cron.job j ON j.jobid = r.jobid
+            WHERE runid = ANY (lost) AND status = 'failed';
+    END IF;
+END $$;
 
 -- Starts a run for each of the jobs that have been due longest. One run stands for all times that a job has missed.
 CREATE OR REPLACE FUNCTION cron.claim_runs(at timestamptz, since timestamptz, busy_jobs bigint[], room int)
@@ -104,6 +173,7 @@ DECLARE
     is_late boolean;
     last_run timestamptz;
     times tstzmultirange;
+    started cron.job_run_details;
     most_ranges constant int := 32;
 BEGIN
     FOR due IN
@@ -132,13 +202,18 @@ BEGIN
                 ELSE cron.next_time(due.schedule, at, due.time_zone) END;
         END IF;
         UPDATE cron.job_plan SET next_at = following, planned_at = at, ran = times WHERE jobid = due.jobid;
-        INSERT INTO cron.job_run_details (jobid, database, username, command, status, return_message, start_time)
-        VALUES (due.jobid, current_database(), job.username, job.command, 'running',
-            CASE WHEN is_late THEN 'late run for all times since ' || to_char(due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.MS') || '+00' END,
-            at)
-        RETURNING runid INTO run;
+        run := nextval('cron.runid_seq');
+        SELECT due.jobid, run, job.username, job.command, 'running', at,
+            CASE WHEN is_late THEN 'late run for all times since ' || to_char(due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.MS') || '+00' END
+        INTO started.jobid, started.runid, started.username, started.command, started.status, started.start_time,
+            started.return_message;
+        -- A lock on the whole table passes, so the run waits for it. It starts without a row after any other failure, because
+        -- it may be the job that frees space.
+        LOCK cron.job_run_details IN ROW EXCLUSIVE MODE;
+        PERFORM cron_internal.try_write($sql$
+            INSERT INTO cron.job_run_details (jobid, runid, database, username, command, status, return_message, start_time)
+            VALUES (($1).jobid, ($1).runid, current_database(), ($1).username, ($1).command, ($1).status,
+                ($1).return_message, ($1).start_time)$sql$, started);
         RETURN NEXT;
     END LOOP;
 END $$;
-
-REVOKE ALL ON FUNCTION cron.can_run, cron.plan_jobs, cron.record_run, cron.fail_lost_runs, cron.claim_runs FROM PUBLIC;

@@ -1,6 +1,6 @@
 -- The meaning of schedules. These functions read no table.
 
-CREATE FUNCTION cron.refuse_schedule(schedule text, reason text) RETURNS void
+CREATE OR REPLACE FUNCTION cron.refuse_schedule(schedule text, reason text) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RAISE invalid_parameter_value USING
@@ -10,8 +10,8 @@ BEGIN
 END $$;
 
 -- Returns the values that one field allows. The last day of a month is 32, and Sunday is 0.
-CREATE FUNCTION cron.field_values(schedule text, field text, label text, low int, high int, names text[]) RETURNS int[]
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION cron.field_values(schedule text, field text, label text, low int, high int, names text[])
+RETURNS int[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     item text;
     parts text[];
@@ -57,8 +57,8 @@ BEGIN
 END $$;
 
 -- Returns either seconds or the five fields. If either_day is true, a day must match only one of its two fields.
-CREATE FUNCTION cron.parse_schedule(schedule text, OUT seconds int, OUT minutes int[], OUT hours int[], OUT days int[],
-                                    OUT months int[], OUT weekdays int[], OUT either_day boolean)
+CREATE OR REPLACE FUNCTION cron.parse_schedule(schedule text, OUT seconds int, OUT minutes int[], OUT hours int[],
+    OUT days int[], OUT months int[], OUT weekdays int[], OUT either_day boolean)
 LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     written text;
@@ -91,13 +91,13 @@ BEGIN
     IF cardinality(fields) <> 5 THEN
         PERFORM cron.refuse_schedule(schedule, format('it needs 5 fields, and has %s', cardinality(fields)));
     END IF;
-    minutes := cron.field_values(schedule, fields[1], 'minute', 0, 59, '{}');
-    hours := cron.field_values(schedule, fields[2], 'hour', 0, 23, '{}');
-    days := cron.field_values(schedule, fields[3], 'day of month', 1, 31, '{}');
+    minutes := cron.field_values(schedule, fields[1], 'minute', 0, 59, '{}'::text[]);
+    hours := cron.field_values(schedule, fields[2], 'hour', 0, 23, '{}'::text[]);
+    days := cron.field_values(schedule, fields[3], 'day of month', 1, 31, '{}'::text[]);
     months := cron.field_values(schedule, fields[4], 'month', 1, 12,
-        '{january,february,march,april,may,june,july,august,september,october,november,december}');
+        '{january,february,march,april,may,june,july,august,september,october,november,december}'::text[]);
     weekdays := cron.field_values(schedule, fields[5], 'day of week', 0, 7,
-        '{sunday,monday,tuesday,wednesday,thursday,friday,saturday}');
+        '{sunday,monday,tuesday,wednesday,thursday,friday,saturday}'::text[]);
     either_day := NOT starts_with(fields[3], '*') AND NOT starts_with(fields[5], '*');
     IF NOT either_day AND NOT EXISTS (
         SELECT FROM unnest(months) m, unnest(days) d
@@ -108,7 +108,7 @@ BEGIN
     END IF;
 END $$;
 
-CREATE FUNCTION cron.time_zone() RETURNS text LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION cron.time_zone() RETURNS text LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
     SELECT coalesce(nullif(current_setting('cron.timezone', true), ''), 'GMT')
 $$;
 
@@ -116,8 +116,8 @@ $$;
 --
 -- A local time that daylight saving skips or repeats is due once: as much later as the clock has jumped, or the first
 -- time. A schedule for all hours follows the clock instead, because it would otherwise pause for an hour in autumn.
-CREATE FUNCTION cron.next_time(schedule text, after timestamptz, zone text DEFAULT cron.time_zone()) RETURNS timestamptz
-LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp SET timezone = 'UTC' AS $$
+CREATE OR REPLACE FUNCTION cron.next_time(schedule text, after timestamptz, zone text DEFAULT cron.time_zone())
+RETURNS timestamptz LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp SET timezone = 'UTC' AS $$
 DECLARE
     s record := cron.parse_schedule(schedule);
     earliest timestamp;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent.Jobs;
+import io.spg99.compute.job.JobTables;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.Statements;
@@ -121,6 +122,9 @@ class JobRunnerTest {
         assertEquals(
                 List.of("app GMT"),
                 column("SELECT current_setting('cron.database_name') || ' ' || current_setting('cron.timezone')"));
+        assertEquals(List.of(Integer.toString(JobTables.MOST_RUNS)), column("SHOW cron.max_running_jobs"));
+        assertEquals(
+                List.of("t"), column("SELECT current_setting('shared_preload_libraries') ~ 'spg99_guard.*, pg_cron$'"));
         assertEquals("22023", execute("ALTER DATABASE app SET cron.timezone = 'Mars/Olympus'"));
         assertEquals("", execute("ALTER DATABASE app SET cron.timezone = 'Asia/Kolkata'"));
         assertEquals(Optional.of(noon.minusSeconds(330 * 60)), next());
@@ -185,6 +189,46 @@ class JobRunnerTest {
                 List.of("job \"slow\" has failed, because its server has ended during the run"),
                 saved.getFirst().report().failures());
         assertEquals(List.of("failed", "failed"), column("SELECT status FROM cron.job_run_details"));
+        assertTrue(generation.stop().orderly());
+    }
+
+    @Test
+    void givenRunningJobs_whenOneIsUnscheduledAndOneUnschedulesItself_thenOnlyTheFirstIsCancelled() throws Exception {
+        execute("CREATE EXTENSION pg_cron; SELECT cron.schedule('slow', '1 second', 'SELECT pg_sleep(1000)')");
+        startSlowJob();
+        execute(
+                "SELECT cron.schedule('once', '1 second', $$SELECT cron.unschedule('once'); COMMIT; SELECT pg_sleep(999)$$)");
+        Awaitility.await().until(() -> runJobs().report().running().size() == 2);
+        Awaitility.await().until(() -> column("SELECT jobname FROM cron.job").equals(List.of("slow")));
+        execute("SELECT cron.unschedule('slow')");
+
+        Awaitility.await()
+                .until(() -> column(
+                                "SELECT concat(status, ' ', return_message) FROM cron.job_run_details WHERE jobid = 1")
+                        .getFirst()
+                        .startsWith("failed job canceled"));
+        Awaitility.await()
+                .until(() -> column("SELECT pid FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(1000)'")
+                        .isEmpty());
+        assertEquals(List.of("job \"once\""), runJobs().report().running());
+        generation.actor.tell(GenerationCommand.Kill.INSTANCE);
+        generation.await(GenerationEvent.Ended.class);
+    }
+
+    @Test
+    void givenTheExtensionOfAnEarlierRelease_whenTheWriterStarts_thenItIsUpdatedBeforeAnyClient() throws Exception {
+        assertEquals(
+                "",
+                execute(
+                        "CREATE EXTENSION pg_cron; ALTER EXTENSION pg_cron DROP SCHEMA cron_internal;"
+                                + " ALTER SCHEMA cron_internal RENAME TO unused; GRANT UPDATE (command) ON cron.job TO PUBLIC"));
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        generation.await(GenerationEvent.Ended.class);
+        database.known = ManagedConfiguration.VERSION - 1;
+        restart(3);
+
+        assertEquals(List.of("f"), column("SELECT has_column_privilege('public', 'cron.job', 'command', 'UPDATE')"));
+        assertEquals("", execute("SELECT cron.schedule('@daily', 'SELECT')"));
         assertTrue(generation.stop().orderly());
     }
 

@@ -3,6 +3,7 @@ package io.spg99.compute.job;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.spg99.storage.agent.QuietSession;
+import io.spg99.storage.file.ClassPathText;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.testing.RunningPostgres;
 import io.spg99.testing.TestServers;
@@ -10,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -27,7 +29,9 @@ final class CronServer implements AutoCloseable {
 
     CronServer() throws IOException {
         TestServers servers = TestServers.shared();
-        for (Map.Entry<String, String> file : CronExtension.files().entrySet()) {
+        Map<String, String> files = new HashMap<>(CronExtension.files());
+        files.put("pg_cron--0.4.0.sql", ClassPathText.read(CronServer.class, "/golden/pg_cron-0.4.0.sql"));
+        for (Map.Entry<String, String> file : files.entrySet()) {
             Path path = servers.binaries().extensions().resolve(file.getKey());
             Files.deleteIfExists(path);
             Files.setPosixFilePermissions(
@@ -54,9 +58,19 @@ final class CronServer implements AutoCloseable {
 
     /** Returns the name of a new database in which the tenant has created the extension. */
     String newDatabase() throws IOException {
+        return newDatabase("1.6");
+    }
+
+    /** Does the same with the extension of release 0.4.0. */
+    String newDatabaseOfEarlierRelease() throws IOException {
+        return newDatabase("0.4.0");
+    }
+
+    private String newDatabase(String version) throws IOException {
         String name = "db" + ++databases;
         query("postgres", TENANT, "CREATE DATABASE " + name);
-        assertEquals("", query(name, TENANT, "CREATE EXTENSION pg_cron WITH SCHEMA pg_catalog"));
+        assertEquals(
+                "", query(name, TENANT, "CREATE EXTENSION pg_cron WITH SCHEMA pg_catalog VERSION '" + version + "'"));
         return name;
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.storage.agent.QuietSession;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -66,7 +67,7 @@ class JobTablesTest {
     private JobTables.State poll() throws IOException {
         JobTables.State state = new JobTables(server.socket, database, TENANT)
                 .poll(new JobTables.Request(now, List.copyOf(running), Map.copyOf(ended), Optional.of(onSince)));
-        ended.clear();
+        ended.keySet().retainAll(state.unrecorded());
         running.addAll(state.claimed());
         return state;
     }
@@ -131,6 +132,109 @@ class JobTablesTest {
                 poll().claimed().stream().map(JobRun::label).toList());
         assertEquals(Optional.of(at("00:00:34")), poll().next());
         assertEquals("2020-01-01 00:00:40+00", sql("SELECT next_at FROM cron.job_status WHERE jobid = 2"));
+    }
+
+    @Test
+    void givenLongRuns_whenOtherJobsAreDue_thenFourMoreStartEachMinuteUpToSixteen() throws IOException {
+        sql("SELECT cron.schedule('2 seconds', 'SELECT') FROM generate_series(1, 17)");
+        poll();
+        for (int minute = 1; minute <= 3; minute++) {
+            assertEquals(4, claimAt("00:0" + minute + ":00").size());
+            assertEquals(Optional.of(now.plusSeconds(60)), JobTables.roomFrom(running, now));
+            assertEquals(List.of(), claimAt("00:0" + minute + ":59"));
+        }
+        assertEquals(4, claimAt("00:04:00").size());
+        assertEquals(List.of(), claimAt("00:09:00"));
+        assertEquals(Optional.empty(), JobTables.roomFrom(running, now));
+    }
+
+    @Test
+    void givenTriggersThatNameTablesWithoutASchema_whenJobsAreScheduledAndRun_thenTheOwnersPathFindsThem()
+            throws IOException {
+        assertEquals("", sql("""
+                CREATE SCHEMA app; ALTER DATABASE %s SET search_path = app; CREATE TABLE app.seen (name text);
+                CREATE FUNCTION app.see() RETURNS trigger LANGUAGE plpgsql
+                    AS 'BEGIN INSERT INTO seen VALUES (TG_TABLE_NAME || '' '' || TG_OP); RETURN NULL; END';
+                CREATE TRIGGER see AFTER INSERT OR UPDATE OR DELETE ON cron.job FOR EACH ROW EXECUTE FUNCTION app.see();
+                CREATE TRIGGER see AFTER INSERT OR UPDATE ON cron.job_run_details FOR EACH ROW EXECUTE FUNCTION app.see()
+                """.formatted(database)));
+        assertEquals("1", as("alice", "CREATE TEMP TABLE seen (); SELECT cron.schedule('a', '* * * * *', 'SELECT')"));
+        assertEquals("succeeded|1 row", runAll());
+        sql("SELECT cron.alter_job(1, active := false)");
+        assertEquals("t", as("alice", "SELECT cron.unschedule('a')"));
+        assertEquals(
+                "job INSERT\njob_run_details INSERT\njob_run_details UPDATE\njob UPDATE\njob DELETE",
+                sql("TABLE seen"));
+    }
+
+    private void addFailingTrigger(String definition) throws IOException {
+        assertEquals("", sql("""
+                CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM 1 / 0; END';
+                CREATE %s EXECUTE FUNCTION fail();
+                SELECT FROM generate_series(1, 2) n WHERE cron.schedule('* * * * *', 'SELECT') IS NULL""".formatted(definition)));
+    }
+
+    @Test
+    void givenAFailingDeferredTrigger_whenJobsRun_thenTheyAreRecordedWithoutIt() throws IOException {
+        as(SUPERUSER, "GRANT SET ON PARAMETER session_replication_role TO tenant");
+        addFailingTrigger("CONSTRAINT TRIGGER fail AFTER UPDATE ON cron.job_run_details INITIALLY DEFERRED"
+                + " FOR EACH ROW WHEN (NEW.jobid = 1)");
+        String runs = runAll();
+        as(SUPERUSER, "REVOKE SET ON PARAMETER session_replication_role FROM tenant");
+        assertEquals(
+                "succeeded|1 row; a trigger has failed with SQLSTATE 22012 and was skipped\nsucceeded|1 row", runs);
+    }
+
+    @Test
+    void givenAnOwnerThatCannotSkipAFailingTrigger_whenJobsRun_thenOnlyTheirRowsAreMissing() throws IOException {
+        addFailingTrigger("TRIGGER fail BEFORE INSERT OR UPDATE ON cron.job_run_details FOR EACH ROW"
+                + " WHEN (NEW.jobid = 1 OR NEW.jobid = 2 AND NEW.status = 'succeeded')");
+        sql("SELECT cron.schedule('* * * * *', 'SELECT')");
+        assertEquals("succeeded|1 row", runAll());
+        assertEquals(3, claimAt("00:02:00").size());
+    }
+
+    @Test
+    void givenAnUnusableJobThatATriggerKeepsActive_whenPolled_thenTheOthersRun() throws IOException {
+        sql("ALTER TABLE cron.job DISABLE TRIGGER USER; INSERT INTO cron.job (schedule, command) VALUES ('never', '')");
+        addFailingTrigger("TRIGGER fail BEFORE UPDATE ON cron.job FOR EACH ROW");
+        assertEquals("succeeded|1 row\nsucceeded|1 row", runAll());
+    }
+
+    @Test
+    void givenALockedRowOfARun_whenTheRunEnds_thenOthersGoOnAndItIsRecordedLater() throws IOException {
+        sql("SELECT cron.schedule('* * * * *', 'SELECT')");
+        poll();
+        claimAt("00:01:00");
+        try (QuietSession user = QuietSession.open(server.socket, database, TENANT, "test", "")) {
+            user.run("BEGIN; DELETE FROM cron.job_run_details", 0).orThrow();
+            finishRuns();
+            assertEquals(List.of(at("00:02:00")), runAt("00:02:00"));
+            assertEquals(1, poll().unrecorded().size());
+            user.run("ROLLBACK", 0).orThrow();
+        }
+        assertEquals(List.of(), poll().unrecorded());
+        assertEquals("succeeded|1 row\nsucceeded|1 row", sql(RUNS));
+    }
+
+    @Test
+    void givenARoleThatAddsFunctionsOfTheSameNames_whenJobsAreScheduledAndRun_thenNoneOfThemIsCalled()
+            throws IOException {
+        sql("GRANT CREATE ON SCHEMA cron, public TO bob");
+        for (String function : List.of(
+                "cron.field_values(text, text, text, int, int, text)",
+                "cron.store_job(text, text, text, name, boolean)",
+                "cron.record_run(int, int, text, text, text)",
+                "cron.fail_lost_runs(text, text)",
+                "cron.plan_jobs(text, text)",
+                "cron.claim_runs(text, text, text, int)",
+                "public.concat_ws(text, text, text)",
+                "public.format(text, bigint)")) {
+            assertEquals("", as("bob", "CREATE FUNCTION " + function + " RETURNS text LANGUAGE sql AS 'SELECT 1 / 0'"));
+        }
+        assertEquals("1", sql("SELECT cron.schedule('* * * * *', 'SELECT')"));
+        assertTrue(sql("SELECT cron.alter_job(2, active := false)").startsWith("XX000"));
+        assertEquals("succeeded|1 row", runAll());
     }
 
     @Test
@@ -200,8 +304,10 @@ class JobTablesTest {
         assertEquals("1", as("alice", "SELECT cron.schedule('a', '* * * * *', 'RESET ROLE; TABLE secret')"));
         assertEquals("2", as("bob", "SELECT cron.schedule('a', '* * * * *', 'SET SESSION AUTHORIZATION tenant')"));
         assertEquals("2", as("bob", "SELECT jobid FROM cron.job_status"));
-        assertTrue(as("bob", "SELECT cron.unschedule(1)").startsWith("XX000"));
+        assertTrue(as("bob", "SELECT cron_internal.unschedule('alice', 1)").startsWith("23514"));
         for (String attempt : List.of(
+                "SELECT cron.unschedule(1)",
+                "CREATE TEMP TABLE names (name cron_internal.caller)",
                 "UPDATE cron.job SET username = 'alice'",
                 "INSERT INTO cron.job (jobid, schedule, command) VALUES (3, '@daily', '')",
                 "INSERT INTO cron.job (schedule, command, username) VALUES ('@daily', '', 'tenant')",
@@ -373,7 +479,7 @@ class JobTablesTest {
         for (int hours : List.of(0, 3, 4, 0, 1, 2, 3, 4, 5)) {
             now = hour.plus(Duration.ofHours(hours));
             if (hours == 0 && !claimed.isEmpty()) {
-                assertEquals("", sql("ALTER TABLE cron.job_plan DROP planned_at, DROP ran"));
+                assertEquals("", sql("UPDATE cron.job_plan SET planned_at = NULL, ran = '{}'"));
             }
             poll().claimed().forEach(run -> claimed.add(run.dueAt()));
             finishRuns();

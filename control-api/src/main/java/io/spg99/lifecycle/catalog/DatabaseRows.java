@@ -14,6 +14,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -333,6 +334,11 @@ public final class DatabaseRows implements DatabaseCatalog {
     @Override
     public CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
         return jobs.markUnreadable(databaseId, generation, report);
+    }
+
+    @Override
+    public CompletionStage<Done> jobObstacle(String databaseId, Optional<JobObstacle> obstacle) {
+        return jobs.saveObstacle(databaseId, obstacle);
     }
 
     @Override

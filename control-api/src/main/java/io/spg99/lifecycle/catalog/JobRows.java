@@ -2,6 +2,7 @@ package io.spg99.lifecycle.catalog;
 
 import static io.spg99.lifecycle.catalog.Queries.TEXT;
 
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.JobSetting;
 import io.spg99.storage.time.ClusterClock;
@@ -67,6 +68,32 @@ public final class JobRows {
                     saved_at = excluded.saved_at,
                     retry_at = excluded.due_at + least(excluded.due_at - least(t.due_at, excluded.due_at), '1 hour')
                 WHERE (t.generation, t.report) < (excluded.generation, excluded.report)""", thisMinute(), generation, report, clock.instant(), databaseId);
+    }
+
+    CompletionStage<Done> saveObstacle(String databaseId, Optional<JobObstacle> obstacle) {
+        String word = obstacle.map(JobObstacle::word).orElse("");
+        return sql.update(
+                "UPDATE catalog.job_time SET obstacle = nullif(?, '') WHERE database_id = ? AND coalesce(obstacle, '') <> ?",
+                word,
+                databaseId,
+                word);
+    }
+
+    /** Returns why no job of the database can start, if its last attempt has failed. */
+    public CompletionStage<Optional<JobObstacle>> obstacle(String databaseId) {
+        return sql.first(
+                "SELECT obstacle FROM catalog.job_time WHERE database_id = ? AND obstacle IS NOT NULL",
+                row -> JobObstacle.named(row.getString(1)),
+                databaseId);
+    }
+
+    /** Counts the databases whose jobs are on and cannot start. */
+    CompletionStage<Map<JobObstacle, Long>> countBlocked() {
+        return sql.query("""
+                        SELECT obstacle, count(*) FROM catalog.job_time JOIN catalog.listed_database d ON d.id = database_id
+                        WHERE obstacle IS NOT NULL AND NOT (%s) GROUP BY obstacle""".formatted(OFF), row -> Map.entry(JobObstacle.named(row.getString(1)), row.getLong(2)))
+                .thenApply(counts ->
+                        counts.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Long::sum)));
     }
 
     CompletionStage<Done> markInDoubt(String databaseId, int generation) {

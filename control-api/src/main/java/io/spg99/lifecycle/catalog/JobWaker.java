@@ -36,12 +36,17 @@ public final class JobWaker {
     private final Databases databases;
     private final ActorSystem<?> system;
     private final Clock clock;
+    private final BlockedJobsMetric blocked = new BlockedJobsMetric();
 
     public JobWaker(Catalog catalog, Databases databases, ActorSystem<?> system, Clock clock) {
         this.rows = catalog.databases().jobs();
         this.databases = databases;
         this.system = system;
         this.clock = clock;
+    }
+
+    public BlockedJobsMetric metric() {
+        return blocked;
     }
 
     /** Runs a round now, and further ones until the actor system ends. */
@@ -63,7 +68,13 @@ public final class JobWaker {
     }
 
     CompletionStage<Done> run() {
-        return rows.markSavedInFuture().thenCompose(done -> tellAllDue());
+        return rows.markSavedInFuture()
+                .thenCompose(done -> tellAllDue())
+                .thenCompose(done -> rows.countBlocked())
+                .thenApply(counts -> {
+                    blocked.set(counts);
+                    return Done.getInstance();
+                });
     }
 
     private CompletionStage<Done> tellAllDue() {

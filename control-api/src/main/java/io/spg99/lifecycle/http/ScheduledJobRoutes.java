@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.catalog.Catalog;
 import io.spg99.lifecycle.catalog.Page;
 import io.spg99.lifecycle.catalog.Permission;
@@ -54,6 +55,14 @@ final class ScheduledJobRoutes {
     private CompletionStage<HttpResponse> list(ApiRequest request) {
         int limit = (int) request.number("limit", DEFAULT_JOBS, 1, ApiRequest.MAX_LIMIT);
         long offset = request.offset();
+        return DatabaseRoutes.find(catalog, request)
+                .thenCompose(found ->
+                        catalog.databases().jobs().obstacle(found.row().spec().databaseId()))
+                .thenCompose(obstacle -> list(request, limit, offset, obstacle));
+    }
+
+    private CompletionStage<HttpResponse> list(
+            ApiRequest request, int limit, long offset, Optional<JobObstacle> obstacle) {
         return read(request, (database, session) -> {
             boolean enabled = JobSetting.isOn(database.row().shown().more());
             Optional<CronTables> tables = CronTables.of(session);
@@ -62,6 +71,7 @@ final class ScheduledJobRoutes {
             Map<String, Object> json = new LinkedHashMap<>();
             json.put("enabled", enabled);
             json.put("installed", tables.isPresent());
+            json.put("obstacle", obstacle.filter(any -> enabled).map(ScheduledJobRoutes::json));
             json.put("time_zone", CronTables.timeZone(session));
             json.put("items", page.map(job -> json(job, enabled)).items());
             json.put("total", page.total());
@@ -122,6 +132,13 @@ final class ScheduledJobRoutes {
         json.put("active", job.active());
         json.put("next_at", job.nextAt().filter(time -> enabled && job.active()));
         json.put("last_run", job.lastRun().map(ScheduledJobRoutes::json));
+        return json;
+    }
+
+    private static Map<String, Object> json(JobObstacle obstacle) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("cause", obstacle.word());
+        json.put("message", obstacle.sentence());
         return json;
     }
 

@@ -23,3 +23,12 @@ BEGIN
         CREATE INDEX job_time_saved ON catalog.job_time (saved_at);
     END IF;
 END $$;
+
+-- Why no job can start, as a word of JobObstacle.
+DO $$
+BEGIN
+    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'catalog.job_time'::regclass AND attname = 'obstacle') THEN
+        ALTER TABLE catalog.job_time ADD COLUMN obstacle text;
+        CREATE INDEX job_time_blocked ON catalog.job_time (obstacle) WHERE obstacle IS NOT NULL;
+    END IF;
+END $$;

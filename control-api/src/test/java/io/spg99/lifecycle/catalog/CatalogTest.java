@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.gateway.login.PoolMode;
 import io.spg99.gateway.login.ScramVerifier;
 import io.spg99.gateway.login.TenantDirectory;
@@ -987,6 +988,12 @@ class CatalogTest {
         get(rows.jobsUnreadable(id, 4, 2));
         assertEquals(List.of(), due.get(), "a database whose jobs have long been unreadable gets a pause");
         assertEquals(Map.of(id, past), get(rows.jobs().of(List.of(id))));
+        get(rows.jobObstacle(id, Optional.of(JobObstacle.LOCK)));
+        get(rows.jobObstacle(off.databaseId(), Optional.of(JobObstacle.RIGHTS)));
+        assertEquals(Optional.of(JobObstacle.LOCK), get(rows.jobs().obstacle(id)));
+        assertEquals(Map.of(JobObstacle.LOCK, 1L), get(rows.jobs().countBlocked()));
+        get(rows.jobObstacle(id, Optional.empty()));
+        assertEquals(Optional.empty(), get(rows.jobs().obstacle(id)));
         get(rows.jobs().markDue(plain.databaseId()));
         assertEquals(
                 List.of(false, true, true),

@@ -107,11 +107,16 @@ public final class ClientService {
     /** Asks every Gateway that is reachable. One that does not answer within the limit is left out. */
     public static <T> CompletionStage<Answers<T>> askAll(
             ActorSystem<?> system, Function<ActorRef<T>, Command> question, Duration limit) {
+        return askAll(system, KEY, question, limit);
+    }
+
+    static <C, T> CompletionStage<Answers<T>> askAll(
+            ActorSystem<?> system, ServiceKey<C> key, Function<ActorRef<T>, C> question, Duration limit) {
         CompletionStage<Receptionist.Listing> listing = AskPattern.ask(
-                system.receptionist(), replyTo -> Receptionist.find(KEY, replyTo), LOOKUP_LIMIT, system.scheduler());
+                system.receptionist(), replyTo -> Receptionist.find(key, replyTo), LOOKUP_LIMIT, system.scheduler());
         return listing.thenCompose(found -> {
-            List<CompletableFuture<Optional<T>>> asked = found.getServiceInstances(KEY).stream()
-                    .map(gateway -> AskPattern.<Command, T>ask(gateway, question::apply, limit, system.scheduler())
+            List<CompletableFuture<Optional<T>>> asked = found.getServiceInstances(key).stream()
+                    .map(gateway -> AskPattern.<C, T>ask(gateway, question::apply, limit, system.scheduler())
                             .thenApply(Optional::of)
                             .exceptionally(silence -> Optional.empty())
                             .toCompletableFuture())

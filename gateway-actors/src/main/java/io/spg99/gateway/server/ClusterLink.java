@@ -3,6 +3,7 @@ package io.spg99.gateway.server;
 import io.spg99.gateway.cancel.CancelRelay;
 import io.spg99.gateway.cancel.SignalRelay;
 import io.spg99.gateway.client.ClientService;
+import io.spg99.gateway.client.ListenerService;
 import io.spg99.gateway.lease.DatabaseLeases;
 import io.spg99.gateway.lease.GatewayRegistry;
 import io.spg99.gateway.lease.LeaseMetrics;
@@ -34,6 +35,7 @@ record ClusterLink(
         ActorRef<CancelRelay.Command> cancels,
         ActorRef<SignalRelay.Command> signals,
         ActorRef<ClientService.Command> clients,
+        ActorRef<ListenerService.Command> listeners,
         Cancellable reload) {
 
     static ClusterLink open(
@@ -61,6 +63,10 @@ record ClusterLink(
                         ClientService.create(new GatewayClients(gateway)),
                         leases.gateway() + "-clients",
                         Props.empty()),
+                system.systemActorOf(
+                        ListenerService.create(gateway.pools()::listenAgain),
+                        leases.gateway() + "-listeners",
+                        Props.empty()),
                 system.scheduler()
                         .scheduleWithFixedDelay(
                                 tls.interval(),
@@ -83,5 +89,6 @@ record ClusterLink(
         cancels.tell(CancelRelay.Stop.INSTANCE);
         signals.tell(SignalRelay.Stop.INSTANCE);
         clients.tell(ClientService.Stop.INSTANCE);
+        listeners.tell(ListenerService.Stop.INSTANCE);
     }
 }

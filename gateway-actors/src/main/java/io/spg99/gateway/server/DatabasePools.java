@@ -148,6 +148,18 @@ final class DatabasePools {
         return false;
     }
 
+    /** Lets the listeners without a server connection ask for one. Returns true if all listen already. */
+    CompletionStage<Boolean> listenAgain() {
+        return each(pool -> CompletableFuture.supplyAsync(
+                        () -> {
+                            ListenRestore listeners = pool.dispatcher().listenRestore();
+                            listeners.listenAgain();
+                            return listeners.listenPending();
+                        },
+                        pool.loop()))
+                .thenApply(pending -> !pending.contains(true));
+    }
+
     // ---- the admin console
 
     /** As if they were one; empty if none is left. */

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -101,6 +103,12 @@ final class ServerPools {
 
     List<ServerPool> all() {
         return pools.values().stream().flatMap(some -> some.all().stream()).toList();
+    }
+
+    /** See {@link DatabasePools#listenAgain}. */
+    CompletionStage<Boolean> listenAgain(String databaseId) {
+        DatabasePools known = pools.get(databaseId);
+        return known == null ? CompletableFuture.completedStage(true) : known.listenAgain();
     }
 
     /** Returns one group for each writer and each replica. */

@@ -181,9 +181,9 @@ record SessionStatus(
 
     /** Whether the session asks for nothing, and would lose nothing if the database went to sleep. */
     boolean allowsSleep() {
+        boolean listensAgain = (state.is(Phase.WAITING) || state.is(Phase.RESTORING)) && onlyWantsToListen();
         return !dedicated
-                && !running()
-                && !state.is(Phase.WAITING)
+                && (listensAgain || !(running() || state.is(Phase.WAITING)))
                 && !state.is(Phase.JOINING)
                 && (carried.held().isEmpty() || carried.pinnedButMovable());
     }

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database;
 
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.LoginScope;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.statement.StatementFigures;
 import io.spg99.lifecycle.model.DatabaseChange;
@@ -89,6 +90,11 @@ public interface DatabaseCatalog {
 
     /** The same for a poll that has failed. The database is woken less often while that goes on. */
     default CompletionStage<Done> jobsUnreadable(String databaseId, int generation, long report) {
+        return CompletableFuture.completedStage(Done.getInstance());
+    }
+
+    /** Stores why no job of the database can start, or that jobs can start again. */
+    default CompletionStage<Done> jobObstacle(String databaseId, Optional<JobObstacle> obstacle) {
         return CompletableFuture.completedStage(Done.getInstance());
     }
 

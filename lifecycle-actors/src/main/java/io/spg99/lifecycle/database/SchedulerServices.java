@@ -10,6 +10,7 @@ import io.spg99.compute.job.JobReport;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  * @param wakes limits how many databases wake for jobs at once
  * @param clientsWait says, without blocking, whether other wakes wait for their turn on this node
  * @param requireFormat fails while a node is a member that runs no jobs, and keeps such nodes out afterwards
+ * @param awaitListeners lets the clients that wait for a database's notifications listen on its new writer
  */
 public record SchedulerServices(
         StartQueue wakes,
@@ -25,7 +27,23 @@ public record SchedulerServices(
         Supplier<CompletionStage<?>> requireFormat,
         Timer delay,
         Counter succeeded,
-        Counter failed) {
+        Counter failed,
+        Function<String, CompletionStage<?>> awaitListeners) {
+
+    /** Makes services without Gateways. */
+    public SchedulerServices(
+            StartQueue wakes,
+            BooleanSupplier clientsWait,
+            Supplier<CompletionStage<?>> requireFormat,
+            Timer delay,
+            Counter succeeded,
+            Counter failed) {
+        this(wakes, clientsWait, requireFormat, delay, succeeded, failed, id -> CompletableFuture.completedStage(true));
+    }
+
+    public SchedulerServices withListeners(Function<String, CompletionStage<?>> await) {
+        return new SchedulerServices(wakes, clientsWait, requireFormat, delay, succeeded, failed, await);
+    }
 
     public static SchedulerServices from(
             Config config,

@@ -8,6 +8,7 @@ import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.StartQueue;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.gateway.pool.PoolsEvent;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -244,6 +246,17 @@ class JobSchedulerTest {
     }
 
     @Test
+    void givenListenersOfASleepingDatabase_whenAJobWakesIt_thenItRunsOnlyWhenTheyListenAgain() {
+        CompletableFuture<Boolean> listening = new CompletableFuture<>();
+        world.listeners.set(listening);
+        due();
+        world.boot(2);
+        assertWriterHearsNothing();
+        listening.complete(true);
+        expectOrder();
+    }
+
+    @Test
     void givenAUsedUpPlan_whenAJobIsDue_thenTheDatabaseSleepsOnAndAnEventSaysWhy() {
         world.metered.exhausted = Optional.of("choose another plan");
         due();
@@ -251,6 +264,36 @@ class JobSchedulerTest {
         assertEquals(List.of(), world.started);
         assertEquals(
                 List.of("no job can start, because the database may not wake: choose another plan"), events("job"));
+        assertEquals(List.of(Optional.of(JobObstacle.QUOTA)), List.copyOf(world.catalog.jobObstacles));
+    }
+
+    @Test
+    void givenPollsThatFail_whenTheirCauseChangesOrEnds_thenTheCatalogLearnsOfEachChange() {
+        world.wake(2);
+        for (String problem : List.of("SQLSTATE 28000", "SQLSTATE 28000", "SQLSTATE 55P03", "no answer")) {
+            send(
+                    new JobReport(
+                            Optional.of(Instant.EPOCH),
+                            Optional.empty(),
+                            List.of(),
+                            Optional.empty(),
+                            List.of(),
+                            0,
+                            List.of(),
+                            Optional.of(problem)),
+                    false);
+        }
+        report(Duration.ofHours(1));
+        report(Duration.ofHours(1));
+
+        assertEquals(3, events("job").size());
+        assertEquals(
+                List.of(
+                        Optional.of(JobObstacle.RIGHTS),
+                        Optional.of(JobObstacle.LOCK),
+                        Optional.of(JobObstacle.TABLES),
+                        Optional.empty()),
+                List.copyOf(world.catalog.jobObstacles));
     }
 
     @Test

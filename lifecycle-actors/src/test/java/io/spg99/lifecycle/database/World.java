@@ -14,6 +14,7 @@ import io.spg99.compute.generation.GenerationSpec;
 import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.generation.PeerNodes;
 import io.spg99.compute.generation.Relocation;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.replica.ReplicaPlacement;
 import io.spg99.compute.statement.StatementFigures;
@@ -149,15 +150,20 @@ final class World {
     /** Whether other databases of the node wait for their start. */
     final AtomicBoolean clientsWait = new AtomicBoolean();
 
+    /** What a new writer's jobs wait for. */
+    final AtomicReference<CompletableFuture<?>> listeners =
+            new AtomicReference<>(CompletableFuture.completedFuture(true));
+
     final AtomicBoolean hasOlderNode = new AtomicBoolean();
 
     final SchedulerServices scheduler = SchedulerServices.of(
-            1,
-            clientsWait::get,
-            () -> hasOlderNode.get()
-                    ? CompletableFuture.failedStage(new IllegalStateException("an older node"))
-                    : CompletableFuture.completedStage(true),
-            meters);
+                    1,
+                    clientsWait::get,
+                    () -> hasOlderNode.get()
+                            ? CompletableFuture.failedStage(new IllegalStateException("an older node"))
+                            : CompletableFuture.completedStage(true),
+                    meters)
+            .withListeners(id -> listeners.get());
 
     final AtomicReference<DatabaseTimings> timings;
 
@@ -722,6 +728,7 @@ final class World {
         final List<OperationReport.Ended> reportsAfterStart = new CopyOnWriteArrayList<>();
         final AtomicInteger loginFailures = new AtomicInteger();
         final List<Optional<Instant>> nextJobs = new CopyOnWriteArrayList<>();
+        final List<Optional<JobObstacle>> jobObstacles = new CopyOnWriteArrayList<>();
         final List<Integer> jobsInDoubt = new CopyOnWriteArrayList<>();
         final AtomicInteger jobFailures = new AtomicInteger();
         final AtomicInteger removed = new AtomicInteger();
@@ -779,6 +786,12 @@ final class World {
                 return CompletableFuture.failedStage(new IllegalStateException("no catalog"));
             }
             nextJobs.add(time);
+            return CompletableFuture.completedStage(Done.getInstance());
+        }
+
+        @Override
+        public CompletionStage<Done> jobObstacle(String databaseId, Optional<JobObstacle> obstacle) {
+            jobObstacles.add(obstacle);
             return CompletableFuture.completedStage(Done.getInstance());
         }
 

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database.job;
 
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
@@ -31,13 +32,10 @@ final class JobEvents {
 
     void onReport(DatabaseSpec spec, JobReport report) {
         report.failures().forEach(failure -> publish(spec, "running", "failed", failure));
-        report.problem()
+        String detail = report.problem().map(problem -> " (" + problem + ")").orElse("");
+        JobObstacle.of(report)
                 .ifPresentOrElse(
-                        problem -> onObstacle(
-                                spec,
-                                "the tables of pg_cron cannot be used (" + problem
-                                        + "): the database's log has the cause"),
-                        () -> obstacle = Optional.empty());
+                        found -> onObstacle(spec, found.sentence() + detail), () -> obstacle = Optional.empty());
     }
 
     void onObstacle(DatabaseSpec spec, String reason) {

@@ -2,6 +2,7 @@ package io.spg99.lifecycle.database.job;
 
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.Database;
@@ -25,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -37,7 +39,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * due, asleep                                wait in the node's queue, then wake
  * due, ready, no stop or handoff is near     writer: RunJobs; no idle stop or handoff until it has answered
  * the writer reports                         save the time, set the timer; sleep if only jobs have kept it awake
- * a new writer serves                        jobs count as due, if the database is known to have some
+ * a new writer serves                        listeners listen again; then jobs count as due, if there are any
  * </pre>
  */
 public final class JobScheduler {
@@ -69,6 +71,9 @@ public final class JobScheduler {
 
     private long orders;
     private boolean awaitsAnswer;
+
+    /** Completes when the clients that wait for notifications listen on the current writer. No run starts before. */
+    private CompletableFuture<?> listeners = CompletableFuture.completedFuture(true);
 
     /** The last report of the current writer. */
     private Optional<JobReport> last = Optional.empty();
@@ -118,15 +123,27 @@ public final class JobScheduler {
                 time.onWriterEnded(replaced.lastGeneration(), false);
             } else if (event instanceof DatabaseEvent.WakeFailed) {
                 wake.release();
-            } else if (hasJobs
-                    && (event instanceof DatabaseEvent.GenerationReady
-                            || event instanceof DatabaseEvent.WriterSwitched)) {
-                awaitsAnswer = false;
-                markDue(actor.now());
+            } else if (event instanceof DatabaseEvent.GenerationReady
+                    || event instanceof DatabaseEvent.WriterSwitched) {
+                onNewWriter();
             }
         }
         if (isOn(after) && !isOn(before)) {
             lookIfCatalogHasJobs();
+        }
+    }
+
+    private void onNewWriter() {
+        listeners = Outcome.attempt(
+                        () -> actor.services().scheduler().awaitListeners().apply(actor.id()))
+                .toCompletableFuture();
+        if (!listeners.isDone()) {
+            ActorRef<Database.Command> self = actor.context().getSelf();
+            listeners.whenComplete((any, failure) -> self.tell(new InternalMessage.Elapsed(Timer.JOB_WAKE)));
+        }
+        if (hasJobs) {
+            awaitsAnswer = false;
+            markDue(actor.now());
         }
     }
 
@@ -219,6 +236,7 @@ public final class JobScheduler {
                 && !held
                 && database.lifecycle() == Lifecycle.READY
                 && !awaitsAnswer
+                && listeners.isDone()
                 && !handoff.isImminent(database)) {
             due = Optional.empty();
             awaitsAnswer = true;
@@ -241,6 +259,7 @@ public final class JobScheduler {
             due = Optional.empty();
             wake.withdraw();
             events.onObstacle(database.spec(), "the database may not wake: " + exhausted.get());
+            time.saveObstacle(Optional.of(JobObstacle.QUOTA));
         } else if (wake.begin(since)) {
             due = Optional.empty();
             demand.markOnlyJobs();
@@ -261,7 +280,7 @@ public final class JobScheduler {
     private List<String> runningCauses() {
         List<String> causes = new ArrayList<>();
         running().forEach(job -> causes.add(job + " is running"));
-        if (causes.isEmpty() && awaitsAnswer) {
+        if (causes.isEmpty() && (awaitsAnswer || (due.isPresent() && !listeners.isDone()))) {
             causes.add("a scheduled job is due");
         }
         return causes;

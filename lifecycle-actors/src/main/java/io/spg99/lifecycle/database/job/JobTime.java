@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.job;
 
 import io.spg99.compute.generation.GenerationEvent;
+import io.spg99.compute.job.JobObstacle;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.message.Outcome;
@@ -15,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Keeps the catalog's time of a database's next job. That time may be early, but never late. It is cut to the minute, so
- * a job that runs every second costs one write a minute.
+ * Keeps the catalog's time of a database's next job, and the reason if no job can start. That time may be early, but never
+ * late. It is cut to the minute, so a job that runs every second costs one write a minute.
  */
 final class JobTime {
 
@@ -33,6 +34,12 @@ final class JobTime {
     private Optional<Write> last = Optional.empty();
 
     private CompletableFuture<Done> lastWrite = CompletableFuture.completedFuture(Done.getInstance());
+
+    /** The catalog has this obstacle once {@link #obstacleWrite} has succeeded. At first, nothing is known. */
+    private Optional<JobObstacle> obstacle = Optional.empty();
+
+    private CompletableFuture<Done> obstacleWrite =
+            CompletableFuture.failedFuture(new CancellationException("unknown"));
 
     JobTime(DatabaseContext actor) {
         this.actor = actor;
@@ -51,7 +58,20 @@ final class JobTime {
                         Outcome.attempt(() -> write(entry, event.number())).toCompletableFuture()));
         last = Optional.of(write);
         lastWrite = write.done();
+        saveObstacle(JobObstacle.of(event.report()));
         return lastWrite;
+    }
+
+    /** The write follows that of the time, which creates the row, and that of the previous obstacle. */
+    void saveObstacle(Optional<JobObstacle> found) {
+        if (!found.equals(obstacle) || obstacleWrite.isCompletedExceptionally()) {
+            DatabaseCatalog catalog = actor.services().catalog();
+            String id = actor.id();
+            obstacle = found;
+            obstacleWrite = CompletableFuture.allOf(lastWrite, obstacleWrite)
+                    .handle((any, failure) -> Done.getInstance())
+                    .thenCompose(before -> catalog.jobObstacle(id, found));
+        }
     }
 
     /** A session waits for the report before it creates the extension, so that is where older nodes are kept out. */

@@ -56,7 +56,7 @@ public enum Timer {
     JOBS,
     /** Jobs were turned on, and the catalog counts them as due. */
     JOBS_ON,
-    /** The wake for a job may have its turn now. */
+    /** The wake for a job may have its turn now, or the listeners of a new writer listen again. */
     JOB_WAKE,
     /** The wake for a job has held up those of other databases for long enough. */
     JOB_WAKE_HELD,

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -19,6 +20,7 @@ import java.util.TreeMap;
  * <ul>
  *   <li>{@code plan ... any|this PART PARTS NAME...} writes each {@link MavenCall} into {@code WORK}, and the names of
  *       the calls and other steps into its file {@code plan}. With {@code this}, only results of the commit count.
+ *       It reads the file {@code changes} in {@code WORK}, as {@link ReleaseRecord#withoutOutdatedPasses} describes it.
  *   <li>{@code report}, with the same arguments, prints the state of those steps, and ends with 1 unless all have passed.
  *   <li>{@code record ... CALL NAME} adds the results of a call or another step to {@code NAME.tsv}, from the events of
  *       the tests and the file {@code faults} in {@code WORK}. It ends with 1 after a fault, and with 3 if the call has
@@ -55,7 +57,8 @@ public final class ReleaseCommands {
     }
 
     private int planOrReport(String command, List<String> arguments) throws IOException {
-        ReleaseRecord all = ReleaseRecord.read(recordDirectory);
+        ReleaseRecord all = ReleaseRecord.read(recordDirectory)
+                .withoutOutdatedPasses(project, Set.copyOf(Files.readAllLines(work.resolve("changes"))));
         ReleaseRecord counted = arguments.getFirst().equals("this") ? all.at(commit) : all;
         int part = Integer.parseInt(arguments.get(1));
         int parts = Integer.parseInt(arguments.get(2));

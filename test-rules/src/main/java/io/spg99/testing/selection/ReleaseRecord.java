@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -53,6 +55,21 @@ record ReleaseRecord(List<StepResult> results) {
     ReleaseRecord at(String commit) {
         return new ReleaseRecord(results.stream()
                 .filter(result -> result.commit().equals(commit))
+                .toList());
+    }
+
+    /**
+     * Leaves out the passes of a class whose source has changed since, because it may have a test that has never run.
+     *
+     * @param changes each is a commit, a tab, and the path of a file that differs from that commit
+     */
+    ReleaseRecord withoutOutdatedPasses(Project project, Set<String> changes) {
+        Map<String, String> paths = new HashMap<>();
+        project.tests()
+                .forEach(test -> paths.put(test.qualifiedName(), test.file().path()));
+        return new ReleaseRecord(results.stream()
+                .filter(result -> !result.passed()
+                        || !changes.contains(result.commit() + "\t" + paths.getOrDefault(result.step(), "")))
                 .toList());
     }
 

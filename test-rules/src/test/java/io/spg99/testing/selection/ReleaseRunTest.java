@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -128,6 +129,22 @@ class ReleaseRunTest {
 
         assertFalse(record.hasPassed("A"));
         assertTrue(record.isDue("A", "c2"));
+    }
+
+    @Test
+    void givenAClassThatHasChangedSinceItsPass_thenItRunsAgain_andItsFailuresStay() {
+        String changed = "app.login.TlsTest";
+        Set<String> changes = Set.of("c1\tgateway/src/test/java/app/login/TlsTest.java");
+
+        ReleaseRecord record = recordOf(changed + " passed c1", "app.CsvIT passed c1", "image passed c1")
+                .withoutOutdatedPasses(SelectionTest.PROJECT, changes);
+
+        assertFalse(record.hasPassed(changed));
+        assertTrue(record.isDue(changed, "c2"));
+        assertTrue(record.hasPassed("app.CsvIT"));
+        assertTrue(record.hasPassed("image"));
+        ReleaseRecord mended = recordOf(changed + " failed c1", changed + " passed c2");
+        assertEquals(mended, mended.withoutOutdatedPasses(SelectionTest.PROJECT, changes));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.spg99.cluster.node;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.spg99.cluster.downing.FewestDownedProvider;
 import io.spg99.cluster.downing.MemberStandings;
 import io.spg99.cluster.pacing.GossipPacer;
 import io.spg99.cluster.pacing.JoinPacer;
@@ -146,6 +147,7 @@ final class Membership {
         }
         Stream.of(Format.values()).map(Format::role).forEach(roles::add);
         roles.add(ManifestFormats.READS_FORMAT_10);
+        roles.add(FewestDownedProvider.ROLE);
         if (settings.roles().contains(Role.COMPUTE)) {
             roles.add(ShardedDatabases.NAMES_CLIENTS);
         }

@@ -30,13 +30,20 @@ final class EightNodes {
     }
 
     static Member member(int node, MemberStatus status) {
-        String role = node <= 3 ? "control" : "safekeeper";
+        return member(node, status, Set.of(FewestDownedProvider.ROLE));
+    }
+
+    /** Returns a member of release 0.4.0. */
+    static Member earlierMember(int node, MemberStatus status) {
+        return member(node, status, Set.of());
+    }
+
+    private static Member member(int node, MemberStatus status, Set<String> moreRoles) {
+        Set<String> roles = new TreeSet<>(moreRoles);
+        roles.add(node <= 3 ? "control" : "safekeeper");
+        roles.add("dc-default");
         return new Member(
-                address(node),
-                node,
-                status,
-                CollectionConverters.asScala(Set.of(role, "dc-default")).toSet(),
-                Version.Zero());
+                address(node), node, status, CollectionConverters.asScala(roles).toSet(), Version.Zero());
     }
 
     /** Each pair of nodes that do not reach each other; the dead observe nobody. */

@@ -13,16 +13,13 @@ static get_relation_info_hook_type next_relation_info;
 static bool
 is_pgvector_fixed(void)
 {
-    char share[MAXPGPATH];
-    char line[2 * MAXPGPATH];
+    char path[MAXPGPATH];
+    char line[1024];
     int major = 0;
     int minor = 0;
     int patch = 0;
-    FILE *control;
+    FILE *control = control_file_of("vector", path) ? fopen(path, "re") : NULL;
 
-    get_share_path(my_exec_path, share);
-    snprintf(line, sizeof(line), "%s/extension/vector.control", share);
-    control = fopen(line, "re");
     if (control == NULL)
         return false;
     while (fgets(line, sizeof(line), control) != NULL)

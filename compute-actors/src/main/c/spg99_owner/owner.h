@@ -48,6 +48,9 @@ begins_with(const char *string, const char *prefix)
 /* Whether the current user has the privileges of the tenant's user. */
 bool is_owner(void);
 
+/* Writes the path of an extension's control file, which may not exist. Returns false if the name can have no such file. */
+bool control_file_of(const char *extension, char path[MAXPGPATH]);
+
 /* Whether the server has this extension's control file. */
 bool is_available(const char *extension);
 

@@ -12,15 +12,21 @@ is_owner(void)
 }
 
 bool
-is_available(const char *extension)
+control_file_of(const char *extension, char path[MAXPGPATH])
 {
     char share[MAXPGPATH];
-    char control[2 * MAXPGPATH];
 
     get_share_path(my_exec_path, share);
     return strchr(extension, '/') == NULL &&
-           snprintf(control, sizeof(control), "%s/extension/%s.control", share, extension) < (int) sizeof(control) &&
-           access(control, F_OK) == 0;
+           snprintf(path, MAXPGPATH, "%s/extension/%s.control", share, extension) < MAXPGPATH;
+}
+
+bool
+is_available(const char *extension)
+{
+    char control[MAXPGPATH];
+
+    return control_file_of(extension, control) && access(control, F_OK) == 0;
 }
 
 Identity

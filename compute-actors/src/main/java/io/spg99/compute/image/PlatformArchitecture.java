@@ -2,6 +2,7 @@ package io.spg99.compute.image;
 
 import io.spg99.storage.object.ObjectRange;
 import io.spg99.storage.object.ObjectStore;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -29,11 +30,14 @@ public final class PlatformArchitecture {
     }
 
     static Optional<String> mismatch(ObjectStore objects, String own) throws IOException {
-        if (!objects.exists(KEY)) {
+        String recorded;
+        try {
+            recorded = read(objects);
+        } catch (FileNotFoundException e) {
+            // Another node may write the object first.
             objects.putIfAbsent(KEY, (own + "\n").getBytes(StandardCharsets.US_ASCII));
+            recorded = read(objects);
         }
-        String recorded =
-                new String(objects.readAtMost(new ObjectRange(KEY, 0, MOST_BYTES)), StandardCharsets.US_ASCII).strip();
         // One damaged object must not keep all nodes from starting.
         if (!KNOWN.contains(recorded)) {
             throw new IOException("the object is damaged, so delete it: object=" + KEY);
@@ -44,5 +48,9 @@ public final class PlatformArchitecture {
                                 + " their pg_trgm indexes would miss rows. Use a machine with %2$s, or set %s = true"
                                 + " and reindex those indexes after each move to another architecture")
                         .formatted(own, recorded, SETTING));
+    }
+
+    private static String read(ObjectStore objects) throws IOException {
+        return new String(objects.readAtMost(new ObjectRange(KEY, 0, MOST_BYTES)), StandardCharsets.US_ASCII).strip();
     }
 }

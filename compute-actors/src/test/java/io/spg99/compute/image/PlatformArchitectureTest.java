@@ -7,8 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.storage.object.LocalObjectStore;
 import io.spg99.storage.object.ObjectStore;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +32,22 @@ class PlatformArchitectureTest {
         assertTrue(refusal.contains(PlatformArchitecture.SETTING), refusal);
         assertEquals(Optional.empty(), PlatformArchitecture.mismatch(objects, "x86-64"));
         assertEquals("x86-64\n", Files.readString(directory.resolve("images/architecture")));
+    }
+
+    @Test
+    void givenARecord_whenAMachineAsks_thenItOnlyReadsThatObject() throws IOException {
+        ObjectStore objects = new LocalObjectStore(directory);
+        assertEquals(Optional.empty(), PlatformArchitecture.mismatch(objects, "arm64"));
+        List<String> requests = new ArrayList<>();
+        ObjectStore watched = (ObjectStore) Proxy.newProxyInstance(
+                ObjectStore.class.getClassLoader(), new Class<?>[] {ObjectStore.class}, (proxy, method, arguments) -> {
+                    requests.add(method.getName());
+                    return method.invoke(objects, arguments);
+                });
+
+        assertEquals(Optional.empty(), PlatformArchitecture.mismatch(watched, "arm64"));
+
+        assertEquals(List.of("readAtMost"), requests);
     }
 
     @Test

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The measurements that {@code GET /v2/cluster} shows. Each lag is the largest among the awake databases.
  *
  * @param nodes the members that send reports, by name
- * @param backupCopyAgeSeconds since the last good pass of {@code spg99 backup copy} began; null if there was none
+ * @param backupCopyAgeSeconds since the last good pass of {@code spg99 backup copy} began; null if there was none,
+ *     or if its age is unknown
  * @param room  null if no compute node reports its size
  */
 public record ClusterFigures(

@@ -28,8 +28,11 @@ final class BackupCopyAge {
             return ClusterClock.isAhead(moment, now);
         }
 
-        long ageSeconds(Instant now) {
-            return Math.max(0, Duration.between(moment, now).toSeconds());
+        /** Returns empty if the age is unknown, so that such a copy does not look new. */
+        Optional<Long> ageSeconds(Instant now) {
+            return isDatedAhead(now)
+                    ? Optional.empty()
+                    : Optional.of(Math.max(0, Duration.between(moment, now).toSeconds()));
         }
     }
 
@@ -51,7 +54,9 @@ final class BackupCopyAge {
 
     /** Sets the metric, and returns a fault if the copy is too old or its age is unknown. */
     Optional<Fault> judge(Optional<Copy> newest, Instant now) {
-        gauge.set(newest.map(copy -> Map.of(Tags.empty(), copy.ageSeconds(now))).orElse(Map.of()));
+        gauge.set(newest.flatMap(copy -> copy.ageSeconds(now))
+                .map(age -> Map.of(Tags.empty(), age))
+                .orElse(Map.of()));
         return newest.filter(copy ->
                         copy.isDatedAhead(now) || copy.moment().plus(limit).isBefore(now))
                 .map(copy -> new Fault(

@@ -274,7 +274,7 @@ final class Diagnosis {
                 fresh().mapToDouble(report -> report.lag().archiveSeconds())
                         .max()
                         .orElse(0),
-                backupCopy().map(copy -> copy.ageSeconds(now)).orElse(null),
+                backupCopy().flatMap(copy -> copy.ageSeconds(now)).orElse(null),
                 ClusterRoom.of(view.nodes()).orElse(null));
     }
 

@@ -73,8 +73,10 @@ class BackupCopyAgeTest {
         Optional<BackupCopyAge.Copy> copy = BackupCopyAge.newest(Stream.of(report("db1", BEGAN)));
 
         assertEquals(Optional.empty(), age.judge(copy, BEGAN.minusSeconds(5)));
+        assertEquals(List.of(0.0), series());
         Fault fault = age.judge(copy, BEGAN.minus(LIMIT)).orElseThrow();
 
+        assertEquals(List.of(), series());
         assertEquals("backup_copy db1", fault.kind().word() + " " + fault.node());
     }
 

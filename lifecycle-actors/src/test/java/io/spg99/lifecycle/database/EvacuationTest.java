@@ -18,8 +18,6 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.cluster.typed.Cluster;
-import org.apache.pekko.cluster.typed.Join;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,10 +44,7 @@ class EvacuationTest {
         }
 
         void join(TestNode seed) {
-            Cluster.get(kit.system())
-                    .manager()
-                    .tell(Join.create(
-                            Cluster.get(seed.kit.system()).selfMember().address()));
+            ShardingKit.join(kit, seed.kit);
         }
 
         int shards() {

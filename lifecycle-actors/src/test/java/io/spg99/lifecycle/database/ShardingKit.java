@@ -10,10 +10,13 @@ import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumReply;
 import java.time.Clock;
 import java.util.Optional;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.cluster.typed.Cluster;
+import org.apache.pekko.cluster.typed.Join;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.apache.pekko.persistence.testkit.PersistenceTestKitSnapshotPlugin;
 
@@ -41,6 +44,12 @@ final class ShardingKit {
                         .withFallback(PersistenceTestKitPlugin.getInstance().config())
                         .withFallback(PersistenceTestKitSnapshotPlugin.config())
                         .withFallback(ConfigFactory.load()));
+    }
+
+    /** A node that is its own seed forms a new cluster. */
+    static void join(ActorTestKit node, ActorTestKit seed) {
+        Address address = Cluster.get(seed.system()).selfMember().address();
+        Cluster.get(node.system()).manager().tell(Join.create(address));
     }
 
     static DatabaseServices services(ActorTestKit kit, ActorRef<PoolsCommand> pools) {

@@ -94,7 +94,7 @@ final class PostgresCommand {
         }
         if (build.isPresent()) {
             announce(build.get());
-            Pgvector.faults(build.get(), OsUser.forPostgres())
+            Pgvector.faults(build.get())
                     .ifPresent(faults -> commandLine()
                             .getErr()
                             .printf("Warning: %s.%nWhen you can, %s.%n", faults, Pgvector.REMEDY));

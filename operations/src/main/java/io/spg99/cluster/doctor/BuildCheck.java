@@ -38,7 +38,7 @@ record BuildCheck(Target target, BuildDirectories directories) implements Check 
                 // Of several installations with one name, only the first runs databases.
                 if (names.add(build.name())) {
                     findings.add(compare(build, PostgresBinaries.bundledVersion()));
-                    Pgvector.faults(build, OsUser.forPostgres())
+                    Pgvector.faults(build)
                             .map(faults -> "the build %s has an outdated extension: %s".formatted(build.name(), faults))
                             .ifPresent(message -> findings.add(warning(message, Pgvector.REMEDY)));
                 }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -17,10 +18,16 @@ import java.util.TreeSet;
  * @param name    such as {@code 17-icu78-lz4}; installations with the same name sort and compress in the same way
  * @param version such as {@code 17.10}
  * @param home    has the programs in {@code bin}
+ * @param pgvector the version of that extension, if the build has it
  */
-public record AddedBuild(String name, String version, Path home, Set<String> extensions) {
+public record AddedBuild(String name, String version, Path home, Set<String> extensions, Optional<String> pgvector) {
 
     private static final String CONTROL = ".control";
+
+    /** Describes a build without pgvector. */
+    public AddedBuild(String name, String version, Path home, Set<String> extensions) {
+        this(name, version, home, extensions, Optional.empty());
+    }
 
     /**
      * Examines the oldest major version in {@code directory}.
@@ -44,15 +51,18 @@ public record AddedBuild(String name, String version, Path home, Set<String> ext
     private static AddedBuild of(Installation installation) throws IOException {
         Path root = installation.root();
         Set<String> extensions = new TreeSet<>();
-        for (Path file : Installation.children(
-                root.resolve(installation.layout().shared()).resolve("extension"))) {
+        Path controls = root.resolve(installation.layout().shared()).resolve("extension");
+        for (Path file : Installation.children(controls)) {
             String name = file.getFileName().toString();
             if (name.endsWith(CONTROL) && !name.contains("--")) {
                 extensions.add(name.substring(0, name.length() - CONTROL.length()));
             }
         }
         Path home = root.resolve(installation.layout().programs()).resolve("..").normalize();
-        return new AddedBuild(installation.buildName(), installation.version(), home, extensions);
+        Optional<String> pgvector = extensions.contains("vector")
+                ? Optional.of(Pgvector.versionIn(controls.resolve("vector" + CONTROL)))
+                : Optional.empty();
+        return new AddedBuild(installation.buildName(), installation.version(), home, extensions, pgvector);
     }
 
     /**

@@ -16,6 +16,7 @@ public final class Pgvector {
     private static final Pattern VERSION =
             Pattern.compile("(?m)^\\s*default_version\\s*=\\s*'(\\d{1,4}(?:\\.\\d{1,4}){0,2})");
 
+    private static final String UNKNOWN = "0";
     private static final String SAFE_PARALLEL_BUILDS = "0.8.2";
     private static final String SAFE_VACUUM = "0.8.3";
 
@@ -25,20 +26,22 @@ public final class Pgvector {
 
     private Pgvector() {}
 
-    /** Describes the faults, or returns empty if the build has a fixed pgvector or none. Blocks. */
-    public static Optional<String> faults(AddedBuild build, OsUser user) throws IOException {
-        if (!build.extensions().contains("vector")) {
-            return Optional.empty();
+    /** Reads a control file. As in hnsw.c, an unknown version counts as an old one, and the build stays usable. Blocks. */
+    static String versionIn(Path control) {
+        try {
+            Matcher found = VERSION.matcher(Files.readString(control, StandardCharsets.ISO_8859_1));
+            return found.find() ? found.group(1) : UNKNOWN;
+        } catch (IOException e) {
+            return UNKNOWN;
         }
-        Installation installation = Installation.find(build.home(), build.major(), user);
-        Path control =
-                installation.root().resolve(installation.layout().shared()).resolve("extension/vector.control");
-        return faults(Files.readString(control, StandardCharsets.ISO_8859_1));
     }
 
-    static Optional<String> faults(String control) {
-        Matcher found = VERSION.matcher(control);
-        String version = found.find() ? found.group(1) : "0";
+    /** Describes the faults, or returns empty if the build has a fixed pgvector or none. */
+    public static Optional<String> faults(AddedBuild build) {
+        return build.pgvector().flatMap(Pgvector::faultsOf);
+    }
+
+    static Optional<String> faultsOf(String version) {
         if (!isBefore(version, SAFE_VACUUM)) {
             return Optional.empty();
         }

@@ -102,6 +102,18 @@ class InstalledPostgresTest {
     }
 
     @Test
+    void givenAnOldPgvector_whenItsBuildIsExamined_thenItsFaultsAreKnownWithoutTheInstallation() throws Exception {
+        layOut(DEBIAN, "17.12");
+        assertEquals(Optional.empty(), Pgvector.faults(AddedBuild.examine(home, platform.user())));
+        write(DEBIAN.shared() + "/extension/vector.control", "default_version = '0.8.1'\n");
+
+        AddedBuild build = AddedBuild.examine(home, platform.user());
+        FileTree.delete(home.resolve(DEBIAN.shared()));
+
+        assertTrue(Pgvector.faults(build).orElseThrow().startsWith("in pgvector 0.8.1,"));
+    }
+
+    @Test
     void givenDebiansBuildIsAddedWhileANodeRuns_whenItGetsAnExtension_thenRunningServersKeepTheirFiles()
             throws Exception {
         layOut(DEBIAN, "17.12");

@@ -2,6 +2,10 @@ package io.spg99.storage.postgres;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -18,9 +22,12 @@ class PgvectorTest {
         "1.0, false, false",
         "unknown, true, true"
     })
-    void givenAVersion_thenItsFaultsAreNamed(String version, boolean builds, boolean vacuum) {
-        String faults = Pgvector.faults("comment = 'version 9.9'\ndefault_version = '" + version + "'\n")
-                .orElse("");
+    void givenAVersion_thenItsFaultsAreNamed(String version, boolean builds, boolean vacuum, @TempDir Path directory)
+            throws IOException {
+        Path control = Files.writeString(
+                directory.resolve("vector.control"), "comment = 'version 9.9'\ndefault_version = '" + version + "'\n");
+
+        String faults = Pgvector.faultsOf(Pgvector.versionIn(control)).orElse("");
 
         assertEquals(builds, faults.contains("without parallel workers"), faults);
         assertEquals(vacuum, faults.contains("VACUUM"), faults);

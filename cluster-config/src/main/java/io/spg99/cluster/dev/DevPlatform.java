@@ -61,7 +61,7 @@ public final class DevPlatform {
     private static final String HOST = DevAddress.LOOPBACK;
 
     /** Leaves time before the final deadline for killing processes that have not stopped. */
-    private static final Duration STOP_LIMIT = Duration.ofMillis(8400);
+    private static final Duration STOP_LIMIT = Duration.ofMillis(8900);
 
     /** Where the Safekeepers run. */
     public enum Safekeepers {

@@ -59,7 +59,7 @@ public final class Node {
     private static final Duration CLIENTS_STOP_LIMIT = Duration.ofMillis(1500);
 
     /** The part of a stop's time that is reserved for closing the resources, after the actors have stopped. */
-    private static final Duration RESOURCES_STOP_SHARE = Duration.ofMillis(500);
+    private static final Duration RESOURCES_STOP_SHARE = Duration.ofSeconds(1);
 
     /** How long the cleanup after a failed start may take. */
     private static final Duration FAILED_START_STOP_LIMIT = Duration.ofSeconds(9);

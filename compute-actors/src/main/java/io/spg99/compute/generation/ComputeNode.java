@@ -241,6 +241,8 @@ public class ComputeNode implements AutoCloseable {
      */
     @Override
     public void close() {
+        // A stop may have little time left, and a frozen process does not end with this JVM.
+        cleanup.endAllProcesses();
         sources.close();
         tlsFiles.close();
         provisioner.close();

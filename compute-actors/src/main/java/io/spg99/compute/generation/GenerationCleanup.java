@@ -70,15 +70,17 @@ final class GenerationCleanup {
         PostgresProcess.removeRemains(run.pgdata(spec));
     }
 
-    /** Ends the processes of all generations that were not removed, and gives the trash a moment to empty. */
-    void close() {
-        for (Path pgdata : inUse) {
-            try {
-                PostgresProcess.removeRemains(pgdata);
-            } catch (IOException e) {
-                LOG.warn("cannot end all processes of a generation: pgdata={} reason={}", pgdata, e.toString());
-            }
+    /** Ends the processes of all generations that were not removed. */
+    void endAllProcesses() {
+        try {
+            PostgresProcess.removeRemains(List.copyOf(inUse));
+        } catch (IOException e) {
+            LOG.warn("cannot end all processes of the generations: reason={}", e.toString());
         }
+    }
+
+    /** Gives the trash a moment to empty. */
+    void close() {
         trash.close();
     }
 

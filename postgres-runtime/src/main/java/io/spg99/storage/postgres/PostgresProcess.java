@@ -383,13 +383,23 @@ public final class PostgresProcess {
      * @param dataDirectory must be exclusive: every {@code postgres} process with this working directory is killed
      */
     public static void removeRemains(Path dataDirectory) throws IOException {
+        removeRemains(List.of(dataDirectory));
+    }
+
+    /** Does the same for several servers. It kills all their processes before it waits for the first. */
+    public static void removeRemains(List<Path> dataDirectories) throws IOException {
         // The search goes through all of the machine's processes: thousands, where many databases are awake.
-        if (hasEndedInOrder(dataDirectory)) {
+        List<Path> unclean =
+                dataDirectories.stream().filter(each -> !hasEndedInOrder(each)).toList();
+        if (unclean.isEmpty()) {
             return;
         }
         List<ProcessHandle> killed = new ArrayList<>();
-        for (ProcessHandle handle : running(dataDirectory)) {
-            LOG.info("killing a PostgreSQL process from an earlier run: pid={} data={}", handle.pid(), dataDirectory);
+        for (ProcessHandle handle : running(unclean)) {
+            LOG.info(
+                    "killing a PostgreSQL process from an earlier run: pid={} data={}",
+                    handle.pid(),
+                    unclean.size() == 1 ? unclean.getFirst() : "several");
             handle.destroyForcibly();
             killed.add(handle);
         }
@@ -403,7 +413,9 @@ public final class PostgresProcess {
                 throw new IOException("a PostgreSQL process from an earlier run does not exit: pid=" + handle.pid(), e);
             }
         }
-        removeSharedMemory(dataDirectory);
+        for (Path dataDirectory : unclean) {
+            removeSharedMemory(dataDirectory);
+        }
     }
 
     /** A postmaster has run there, has seen the shutdown through, and has removed its lock file: that it does after its last child's end. */
@@ -420,12 +432,15 @@ public final class PostgresProcess {
         }
     }
 
-    /** The postmaster of this data directory, its children, and orphans of one that is gone. */
-    private static Set<ProcessHandle> running(Path dataDirectory) throws IOException {
-        Path directory = Files.exists(dataDirectory) ? dataDirectory.toRealPath() : dataDirectory.toAbsolutePath();
+    /** Returns the postmasters of these data directories, their children, and the orphans of those that are gone. */
+    private static Set<ProcessHandle> running(List<Path> dataDirectories) throws IOException {
+        Set<Path> directories = new LinkedHashSet<>();
+        for (Path each : dataDirectories) {
+            directories.add(Files.exists(each) ? each.toRealPath() : each.toAbsolutePath());
+        }
         Set<ProcessHandle> found = new LinkedHashSet<>();
         try (Stream<ProcessHandle> all = ProcessHandle.allProcesses()) {
-            all.filter(handle -> serves(handle.pid(), directory)).forEach(handle -> {
+            all.filter(handle -> serves(handle.pid(), directories)).forEach(handle -> {
                 // Each search for descendants scans the process table, so processes that were already found are
                 // skipped.
                 if (found.add(handle)) {
@@ -442,7 +457,7 @@ public final class PostgresProcess {
      * Matches by working directory, or by the command line, which all users can read. The working directory takes
      * precedence, because the directory of a held server is renamed.
      */
-    private static boolean serves(long pid, Path directory) {
+    private static boolean serves(long pid, Set<Path> directories) {
         Path proc = Path.of("/proc", Long.toString(pid));
         try {
             List<String> command =
@@ -455,13 +470,13 @@ public final class PostgresProcess {
                 return false;
             }
             try {
-                return Files.readSymbolicLink(proc.resolve("cwd")).equals(directory);
+                return directories.contains(Files.readSymbolicLink(proc.resolve("cwd")));
             } catch (AccessDeniedException e) {
                 int option = command.indexOf("-D");
                 return postmaster
                         && option > 0
                         && option + 1 < command.size()
-                        && command.get(option + 1).equals(directory.toString());
+                        && directories.stream().map(Path::toString).anyMatch(command.get(option + 1)::equals);
             }
         } catch (IOException | SecurityException e) {
             return false; // gone meanwhile, or another user's

@@ -107,6 +107,25 @@ class PostgresProcessTest {
                 "the shared memory segment is gone");
     }
 
+    @Test
+    void givenTwoFrozenServers_whenTheirRemainsAreRemovedTogether_thenAllTheirProcessesHaveEnded() throws Exception {
+        List<Path> directories = List.of(initdb(), initdb());
+        List<ProcessHandle> frozen = new ArrayList<>();
+        for (Path pgdata : directories) {
+            PostgresProcess server = start(pgdata, QUIET);
+            server.ready().toCompletableFuture().get(HANG_SECONDS, TimeUnit.SECONDS);
+            Signals.send("STOP", server.pid());
+            ProcessHandle postmaster = ProcessHandle.of(server.pid()).orElseThrow();
+            frozen.add(postmaster);
+            postmaster.children().forEach(frozen::add);
+        }
+        frozen.forEach(process -> Signals.send("STOP", process.pid()));
+
+        PostgresProcess.removeRemains(directories);
+
+        assertEquals(List.of(), frozen.stream().filter(ProcessHandle::isAlive).toList());
+    }
+
     /** It would read through nothing, and take what is missing for zeros. */
     @Test
     void givenALibraryThatCannotBeLoaded_whenStarted_thenTheServerIsKilledAndNamesIt() throws Exception {

@@ -65,12 +65,12 @@ WITH RECURSIVE change AS (
     FROM relations r JOIN pg_attribute ON attrelid = r.oid JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
     WHERE attgenerated = 's' AND relkind IN ('r', 'p') AND NOT relispartition
 ), expressions AS MATERIALIZED (
-    SELECT kind, name, tree, bool_or(type[1]::oid IN (TABLE text_types)) AS has_text,
+    SELECT kind, name, index, tree, bool_or(type[1]::oid IN (TABLE text_types)) AS has_text,
            bool_or(type[1]::oid IN (TABLE icu_types)) AS has_icu_type
-    FROM objects, regexp_matches(tree, '(?:type|typeid) (\d+)', 'g') AS type GROUP BY kind, name, tree
+    FROM objects, regexp_matches(tree, '(?:type|typeid) (\d+)', 'g') AS type GROUP BY kind, name, index, tree
 ), calls AS MATERIALIZED (
     -- The text of a node has its function and its collations before its first child. GREATEST has no function.
-    SELECT kind, name, has_text, has_icu_type, substring(node[1] FROM 'funcid (\d+)')::oid AS function,
+    SELECT kind, name, index, has_text, has_icu_type, substring(node[1] FROM 'funcid (\d+)')::oid AS function,
            string_to_array(substring(node[1] FROM 'inputcollids?(?: \(o)? ([\d ]*\d)'), ' ')::oid[] AS collations
     FROM expressions, regexp_matches(tree, '\{([^{}]*)', 'g') AS node WHERE node[1] ~ ':inputcollid|^JSONEXPR'
 ), functions AS MATERIALIZED (
@@ -89,8 +89,8 @@ WITH RECURSIVE change AS (
                AS bytewise
     FROM pg_proc p LEFT JOIN members ON classid = p.tableoid AND objid = p.oid
     WHERE p.oid IN (SELECT function FROM calls)
-), traits (kind, name, icu, search, unicode) AS (
-    SELECT kind, name,
+), traits (kind, name, index, icu, search, unicode) AS (
+    SELECT kind, name, index,
            collations && ARRAY(SELECT oid FROM icu WHERE NOT collisdeterministic)
                -- Text search ignores the collation of its text.
                OR (bytewise OR searches AND function < 16384) IS NOT TRUE AND (collations && ARRAY(SELECT oid FROM icu)
@@ -107,7 +107,7 @@ WITH RECURSIVE change AS (
     FROM change, calls LEFT JOIN functions USING (function),
         LATERAL (SELECT on_text OR on_any_type AND has_text) AS call (gets_text)
     UNION ALL
-    SELECT kind, name,
+    SELECT kind, name, index,
            (key_collation IN (SELECT oid FROM icu) OR atttypid IN (TABLE icu_types) OR opcintype IN (TABLE icu_types))
                -- These operator classes compare bytes.
                AND NOT (extname IS NOT DISTINCT FROM 'pg_trgm' OR class < 16384 AND (
@@ -124,9 +124,9 @@ WITH RECURSIVE change AS (
         LEFT JOIN pg_attribute ON attrelid = CASE number WHEN 0 THEN index ELSE relation END
             AND attnum = CASE number WHEN 0 THEN position ELSE number END
 ), verdicts AS (
-    SELECT kind, name, bool_or(icu AND icu_changes OR search AND search_changes) AS changes,
+    SELECT kind, name, index, bool_or(icu AND icu_changes OR search AND search_changes) AS changes,
            bool_or(is_upgrade AND (search OR unicode)) AS rarely_changes
-    FROM traits, change GROUP BY kind, name
+    FROM traits, change GROUP BY kind, name, index
 ), stored_words AS (
     SELECT format('%s.%I', name, attname) AS name FROM change, relations JOIN pg_attribute ON attrelid = oid
     WHERE search_changes AND relkind IN ('r', 'p', 'm') AND NOT relispartition AND NOT attisdropped AND attgenerated <> 'v'
@@ -134,7 +134,7 @@ WITH RECURSIVE change AS (
 )
 SELECT kind, name, NULL::bigint FROM verdicts WHERE changes AND kind <> 'rebuilt_index' AND name NOT IN (TABLE stored_words)
 UNION ALL
-SELECT kind, name, pg_relation_size(oid) FROM verdicts JOIN relations USING (name) WHERE changes AND kind = 'rebuilt_index'
+SELECT kind, name, pg_relation_size(index) FROM verdicts WHERE changes AND kind = 'rebuilt_index'
 UNION ALL
 SELECT 'affected_index', name, NULL FROM verdicts WHERE changes IS NOT TRUE AND rarely_changes AND kind = 'rebuilt_index'
 UNION ALL

@@ -67,9 +67,10 @@ final class BranchCommands {
         }
         Json dsn = made.get("dsn");
         made.fields().keySet().removeAll(LOGIN_FIELDS);
-        if (!isCreated(made)) {
-            OperationCommands.awaitSuccess(call, name.toString(), made);
-        }
+        // The record of a branch on another build names the objects that this affects.
+        Optional<Json> record = !isCreated(made) || call.has("--postgres") || call.has("--postgres-build")
+                ? OperationCommands.awaitSuccess(call, name.toString(), made)
+                : Optional.empty();
         Json branch = isCreated(made) ? made : Watch.database(call, name, made, BranchCommands::isCreated);
         String done = existing.isPresent() && !call.has("--reset")
                 ? name + " already exists, and keeps its data"
@@ -83,6 +84,7 @@ final class BranchCommands {
         made.items("losses").stream()
                 .filter(loss -> loss.text("kind").equals("jobs"))
                 .forEach(loss -> call.say(loss.text("message")));
+        record.ifPresent(operation -> OperationCommands.sayLosses(call, operation));
         BroughtBack.sentences(branch).forEach(call::say);
         DatabaseCommands.sayLimits(call, name, branch);
         Json shown = call.output().isTable() ? DatabaseSummary.summary(branch) : branch;

@@ -80,10 +80,14 @@ final class OperationCommands {
         List<String> losses = operation.items("losses").stream()
                 .map(loss -> loss.text("kind") + " " + loss.text("name"))
                 .toList();
+        // A change of build also names objects that stay, but behave differently.
+        String word = losses.stream().allMatch(loss -> loss.matches("(?s)(slot|subscription|login|jobs) .*"))
+                ? "lost: "
+                : "affected: ";
         return Stream.of(operation.get("error"), operation.get("progress"))
                 .filter(text -> !text.isNull())
                 .findFirst()
-                .orElseGet(() -> losses.isEmpty() ? Json.NULL : Json.of("lost: " + Cells.some(losses)));
+                .orElseGet(() -> losses.isEmpty() ? Json.NULL : Json.of(word + Cells.some(losses)));
     }
 
     /**

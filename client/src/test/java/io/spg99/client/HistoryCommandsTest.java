@@ -72,6 +72,23 @@ class HistoryCommandsTest {
     }
 
     @Test
+    void aRehearsalAndTheListOfOperationsNameTheAffectedObjects() {
+        String operation = """
+                {"id": "one", "kind": "branch", "state": "succeeded", "tenant": "acme", "database": "preview",
+                 "losses": [{"kind": "stored_words", "name": "town.words", "message": "Searches can miss words."}]}""";
+        Json made = platform.database("acme", "preview").with("operation_id", "one");
+        platform.answers.put(DBS, new Api.Answer(201, made.line()));
+        platform.answers.put("/v2/operations/one", new Api.Answer(200, operation));
+        platform.answers.put("/v2/operations", new Api.Answer(200, "{\"items\": [" + operation + "]}"));
+
+        Outcome branched = run("db branch acme/shop preview --postgres 18");
+        Outcome listed = run("operations");
+
+        assertTrue(branched.err().contains("Searches can miss words."), branched.toString());
+        assertTrue(listed.out().contains("affected: stored_words town.words"), listed.toString());
+    }
+
+    @Test
     void aBranchIsAwaitedAndItsPasswordGoesToProgramsButNotToLogs() {
         Json made = platform.database("acme", "preview")
                 .with("state", "creating")

@@ -31,6 +31,14 @@ export function upgradedView({ tenant, database, upgrade }) {
 
 /** The server's message is English, so each loss is also named in the user's language. @param {string} title @param {import('./types.js').Loss[]} losses */
 export function lossesView(title, losses) {
+  // The other kinds are objects that stay in an upgrade or a change of build, but behave differently.
+  const lost = losses.filter(({ kind }) => hasText(`loss_${kind}`));
+  const affected = losses.filter((loss) => !lost.includes(loss));
+  return html`${listView(title, lost)} ${listView(t('losses_other'), affected)}`;
+}
+
+/** @param {string} title @param {import('./types.js').Loss[]} losses */
+function listView(title, losses) {
   if (losses.length === 0) {
     return nothing;
   }
@@ -38,7 +46,7 @@ export function lossesView(title, losses) {
     ${title}
     <ul>
       ${losses.map(
-        ({ kind, name, message }) => html`<li>${hasText(`loss_${kind}`) ? t(`loss_${kind}`) : kind} <b>${name}</b> <small lang="en">${message}</small></li>`,
+        ({ kind, name, message }) => html`<li>${hasText(`loss_${kind}`) ? t(`loss_${kind}`) : nothing} <b>${name}</b> <small lang="en">${message}</small></li>`,
       )}
     </ul>
   </div>`;

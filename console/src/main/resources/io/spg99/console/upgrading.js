@@ -41,7 +41,9 @@ export async function askToUpgrade(database, version) {
       if (record?.state !== 'succeeded') {
         throw new Refusal(t('failed', { why: record?.error ?? accepted.message ?? '' }));
       }
-      ask({ title: t('upgrade_done', names), view: () => html`${lossesView(t('losses_had'), accepted.losses)} ${upgradedView(record)}` });
+      // The record has all losses but the unlogged tables.
+      const tables = /** @type {import('./types.js').Loss[]} */ (accepted.losses ?? []).filter(({ kind }) => kind === 'unlogged_table');
+      ask({ title: t('upgrade_done', names), view: () => html`${lossesView(t('losses_had'), [...tables, ...record.losses])} ${upgradedView(record)}` });
     },
   });
 }

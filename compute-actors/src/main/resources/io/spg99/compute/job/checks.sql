@@ -45,8 +45,13 @@ END $$;
 CREATE OR REPLACE FUNCTION cron.check_job() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    activates boolean := NEW.active AND OLD.active IS NOT TRUE;
+    activates boolean;
 BEGIN
+    -- A role could make this the trigger of its own table, whose types would run its code with the owner's rights.
+    IF TG_RELID <> 'cron.job'::regclass THEN
+        RAISE insufficient_privilege USING MESSAGE = 'cron.check_job can only be a trigger of cron.job';
+    END IF;
+    activates := NEW.active AND OLD.active IS NOT TRUE;
     IF octet_length(NEW.command) > 1048576 THEN
         RAISE program_limit_exceeded USING MESSAGE = 'the command of a job can have at most 1 MiB',
             HINT = 'Put the SQL into a procedure, and schedule a CALL.';

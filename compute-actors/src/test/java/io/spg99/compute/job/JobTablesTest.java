@@ -238,6 +238,23 @@ class JobTablesTest {
     }
 
     @Test
+    void givenATableOfAnotherRole_whenItHasATriggerFunctionOfTheOwner_thenNoCodeOfThatRoleRunsAsTheOwner()
+            throws IOException {
+        sql("CREATE SEQUENCE only_for_owner; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA cron TO bob");
+        String functions = sql("SELECT oid::regproc FROM pg_proc WHERE prosecdef AND prorettype = 'trigger'::regtype");
+        assertEquals(2, functions.lines().count());
+        for (String function : functions.lines().toList()) {
+            as("bob", """
+                    CREATE DOMAIN pg_temp.flag AS boolean CHECK (current_user = 'bob' OR nextval('only_for_owner') > 0);
+                    CREATE TEMP TABLE own (jobid bigint, schedule text, command text, database text, active pg_temp.flag);
+                    CREATE TRIGGER own BEFORE INSERT ON own FOR EACH ROW EXECUTE FUNCTION %s();
+                    INSERT INTO own VALUES (1, 'never', '', 'other', true)""".formatted(function));
+            assertEquals("f", sql("SELECT is_called FROM only_for_owner"), function);
+        }
+        assertEquals("", sql("TABLE cron.job_change"));
+    }
+
+    @Test
     void givenARunOfALostServer_whenTheNextOnePolls_thenItIsRecordedAsFailedAndNotRepeated() throws IOException {
         sql("SELECT cron.schedule('hourly', '@hourly', 'SELECT')");
         poll();

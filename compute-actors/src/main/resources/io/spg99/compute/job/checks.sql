@@ -112,7 +112,7 @@ BEGIN
         ALTER TABLE cron.job ENABLE ALWAYS TRIGGER cron_job_check, ENABLE ALWAYS TRIGGER cron_job_change,
             ENABLE ALWAYS TRIGGER cron_job_cache_invalidate, ENABLE REPLICA TRIGGER cron_job_replicated;
     END IF;
-EXCEPTION WHEN OTHERS THEN
+EXCEPTION WHEN OTHERS OR assert_failure THEN
     -- Neither an open transaction nor an event trigger that forbids DDL may stop the jobs.
     NULL;
 END $$;

@@ -20,7 +20,7 @@ BEGIN
         PERFORM set_config('search_path', cron_internal.trigger_path(), true);
         EXECUTE statement USING run;
         RETURN true;
-    EXCEPTION WHEN OTHERS OR query_canceled THEN
+    EXCEPTION WHEN OTHERS OR query_canceled OR assert_failure THEN
         failure := SQLSTATE;
         RAISE WARNING 'pg_cron cannot write to its table: %', SQLERRM;
     END;
@@ -35,7 +35,7 @@ BEGIN
         PERFORM set_config('session_replication_role', usual_role, true);
     END IF;
     RETURN true;
-EXCEPTION WHEN OTHERS THEN
+EXCEPTION WHEN OTHERS OR assert_failure THEN
     RETURN false;
 END $$;
 

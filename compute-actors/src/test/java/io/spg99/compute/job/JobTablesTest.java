@@ -195,6 +195,13 @@ class JobTablesTest {
     }
 
     @Test
+    void givenATriggerWhoseAssertionFails_whenJobsRun_thenTheOthersAreRecorded() throws IOException {
+        addFailingTrigger("TRIGGER fail BEFORE INSERT ON cron.job_run_details FOR EACH ROW WHEN (NEW.jobid = 1)");
+        sql("CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN ASSERT false; END'");
+        assertEquals("succeeded|1 row", runAll());
+    }
+
+    @Test
     void givenAnUnusableJobThatATriggerKeepsActive_whenPolled_thenTheOthersRun() throws IOException {
         sql("ALTER TABLE cron.job DISABLE TRIGGER USER; INSERT INTO cron.job (schedule, command) VALUES ('never', '')");
         addFailingTrigger("TRIGGER fail BEFORE UPDATE ON cron.job FOR EACH ROW");

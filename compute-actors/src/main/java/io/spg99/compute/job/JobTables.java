@@ -75,7 +75,7 @@ public record JobTables(Path socket, String database, String tenantRole) {
      * @param next the earliest time of any job
      * @param nextFree the same among the jobs that are not running
      * @param interval the label of a job whose schedule is in seconds
-     * @param unrecorded the ended runs whose row a user has locked
+     * @param unrecorded the ended runs whose row a user has locked, or for which the poll had no time
      * @param unscheduled the runs whose job is gone
      */
     public record State(

@@ -19,6 +19,7 @@ BEGIN
     BEGIN
         PERFORM set_config('search_path', cron_internal.trigger_path(), true);
         EXECUTE statement USING run;
+        SET LOCAL cron.has_progress = on;
         RETURN true;
     EXCEPTION WHEN OTHERS OR query_canceled OR assert_failure THEN
         failure := SQLSTATE;
@@ -30,6 +31,7 @@ BEGIN
             format('a trigger has failed with SQLSTATE %s and was skipped', failure));
     END IF;
     EXECUTE statement USING run;
+    SET LOCAL cron.has_progress = on;
     -- A trigger that is too slow would use up the time of the whole poll.
     IF failure <> '57014' THEN
         PERFORM set_config('session_replication_role', usual_role, true);
@@ -38,6 +40,12 @@ BEGIN
 EXCEPTION WHEN OTHERS OR assert_failure THEN
     RETURN false;
 END $$;
+
+-- Whether this poll must leave further writes to the next one. Slow triggers would otherwise take it past the agent's time
+-- limit, and every later poll would fail in the same way.
+CREATE FUNCTION cron_internal.is_out_of_time() RETURNS boolean LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
+    SELECT clock_timestamp() > now() + interval '5 seconds' AND current_setting('cron.has_progress', true) IS NOT DISTINCT FROM 'on'
+$$;
 
 -- Without an outcome, only the process ID is stored. A note that the claim has left follows the message.
 CREATE FUNCTION cron_internal.update_runs(runs bigint[], pid int, outcome text, message text, at timestamptz) RETURNS boolean
@@ -67,7 +75,7 @@ EXCEPTION WHEN feature_not_supported OR invalid_parameter_value THEN
 END $$;
 
 -- Computes the next times of new and changed jobs, and forgets the due times before "since". One call plans a limited
--- number of jobs, and returns whether it has left some.
+-- number of jobs, and returns whether another poll must follow at once.
 CREATE OR REPLACE FUNCTION cron.plan_jobs(at timestamptz, since timestamptz) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -125,16 +133,16 @@ BEGIN
         PERFORM cron_internal.try_write(
             format('UPDATE cron.job SET database = current_database() WHERE jobid = ANY (%L::bigint[])', renamed));
     END IF;
-    RETURN most IN (planned, replanned);
+    RETURN most IN (planned, replanned) OR cron_internal.is_out_of_time();
 END $$;
 
--- Leaves a row that a user has locked. The agent sees that, and calls again later.
+-- Leaves a row that a user has locked, or for which the poll has no time. The agent sees that, and calls again later.
 CREATE OR REPLACE FUNCTION cron.record_run(run bigint, pid int, outcome text, message text, at timestamptz) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     PERFORM FROM cron.job_run_details
     WHERE runid = run AND status = 'running' AND (outcome IS NOT NULL OR job_pid IS DISTINCT FROM pid) FOR UPDATE SKIP LOCKED;
-    IF NOT FOUND THEN
+    IF NOT FOUND OR cron_internal.is_out_of_time() THEN
         RETURN;
     END IF;
     LOCK cron.job_run_details IN ROW EXCLUSIVE MODE;
@@ -153,7 +161,7 @@ DECLARE
         SELECT runid FROM cron.job_run_details
         WHERE status IN ('starting', 'running', 'sending', 'connecting') AND runid <> ALL (running) FOR UPDATE SKIP LOCKED);
 BEGIN
-    IF lost = '{}' THEN
+    IF lost = '{}' OR cron_internal.is_out_of_time() THEN
         RETURN;
     END IF;
     LOCK cron.job_run_details IN ROW EXCLUSIVE MODE;
@@ -181,6 +189,7 @@ BEGIN
         WHERE p.next_at BETWEEN since AND at AND j.active AND j.schedule = p.schedule AND jobid <> ALL (busy_jobs)
         ORDER BY p.next_at, jobid LIMIT room FOR UPDATE OF p
     LOOP
+        EXIT WHEN cron_internal.is_out_of_time();
         last_run := (SELECT max(upper(r)) FROM unnest(due.ran) r WHERE lower(r) <= at);
         IF due.next_at <= last_run THEN
             UPDATE cron.job_plan SET next_at = cron.next_time(schedule, last_run, time_zone), planned_at = at WHERE jobid = due.jobid;
@@ -214,6 +223,7 @@ BEGIN
             INSERT INTO cron.job_run_details (jobid, runid, database, username, command, status, return_message, start_time)
             VALUES (($1).jobid, ($1).runid, current_database(), ($1).username, ($1).command, ($1).status,
                 ($1).return_message, ($1).start_time)$sql$, started);
+        SET LOCAL cron.has_progress = on;
         RETURN NEXT;
     END LOOP;
 END $$;

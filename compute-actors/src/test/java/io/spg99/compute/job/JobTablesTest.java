@@ -209,6 +209,26 @@ class JobTablesTest {
     }
 
     @Test
+    void givenASlowTrigger_whenSeveralRunsHaveEnded_thenOnePollLeavesTheRestToTheNext() throws IOException {
+        assertEquals("", sql("""
+                CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(5); RETURN NULL; END';
+                CREATE TRIGGER slow AFTER UPDATE ON cron.job_run_details EXECUTE FUNCTION slow()"""));
+        sql("SELECT cron.schedule('* * * * *', 'SELECT') FROM generate_series(1, 2)");
+        poll();
+        assertEquals(2, runAt("00:01:00").size());
+
+        now = at("00:02:00");
+        JobTables.State first = poll();
+
+        assertEquals(1, first.unrecorded().size());
+        assertEquals(List.of(), first.claimed());
+        assertEquals(Optional.of(now), first.nextFree());
+        sql("DROP TRIGGER slow ON cron.job_run_details");
+        assertEquals(2, poll().claimed().size());
+        assertEquals("succeeded|1 row\nsucceeded|1 row\nrunning|\nrunning|", sql(RUNS));
+    }
+
+    @Test
     void givenALockedRowOfARun_whenTheRunEnds_thenOthersGoOnAndItIsRecordedLater() throws IOException {
         sql("SELECT cron.schedule('* * * * *', 'SELECT')");
         poll();

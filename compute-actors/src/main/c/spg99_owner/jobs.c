@@ -135,7 +135,7 @@ before_job_statement(const Node *statement)
     switch (statement->type)
     {
         case T_VariableSetStmt:
-            written |= sets(AS(VariableSetStmt, statement), CHANGED) && has_extension();
+            written |= sets(AS(VariableSetStmt, statement), CHANGED) && has_extension() && !is_scheduler();
             changed |= written;
             break;
         case T_AlterDatabaseSetStmt:

@@ -216,6 +216,20 @@ class JobRunnerTest {
     }
 
     @Test
+    void givenATriggerThatDeactivatesAJob_whenTheAgentRecordsTheRun_thenItDoesNotWaitForItself() throws Exception {
+        assertEquals("", execute("""
+                CREATE EXTENSION pg_cron;
+                CREATE FUNCTION once() RETURNS trigger LANGUAGE plpgsql
+                    AS 'BEGIN PERFORM cron.alter_job(NEW.jobid, active := false); RETURN NULL; END';
+                CREATE TRIGGER once AFTER UPDATE ON cron.job_run_details FOR EACH ROW EXECUTE FUNCTION once();
+                SELECT cron.schedule('1 second', 'SELECT')"""));
+        Awaitility.await().until(() -> runJobs().report().next().isEmpty());
+
+        assertFalse(runJobs().awaited());
+        assertTrue(generation.stop().orderly());
+    }
+
+    @Test
     void givenTheExtensionOfAnEarlierRelease_whenTheWriterStarts_thenItIsUpdatedBeforeAnyClient() throws Exception {
         assertEquals(
                 "",

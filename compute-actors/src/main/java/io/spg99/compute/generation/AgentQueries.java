@@ -54,8 +54,14 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         Connection connect() throws SQLException;
     }
 
-    /** Applies the managed configuration, and restores or removes the logical slots. */
-    void configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold) throws IOException, SQLException {
+    /**
+     * Applies the managed configuration, and restores or removes the logical slots.
+     *
+     * @return false if a part has failed that the next start must try again
+     */
+    boolean configure(GenerationSpec spec, WriterAddress writer, Optional<WalHold> hold)
+            throws IOException, SQLException {
+        Optional<String> failure = Optional.empty();
         try (Connection connection = AgentSession.open(socket(writer))) {
             // A role that was just renamed has its old attributes and settings, which only a second pass finds.
             if (ManagedConfiguration.apply(connection, spec)) {
@@ -66,11 +72,11 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
                 if (DatabaseCtype.isOld(connection, spec)) {
                     DatabaseCtype.renew(spec, socket(writer));
                 }
-                CronExtension.update(socket(writer), spec.databaseName())
-                        .ifPresent(sqlState -> LOG.warn(
-                                "pg_cron cannot be updated, so only its owner can change jobs: database={} sqlstate={}",
-                                spec.databaseId(),
-                                sqlState));
+                failure = CronExtension.update(socket(writer), spec.databaseName());
+                failure.ifPresent(sqlState -> LOG.warn(
+                        "pg_cron cannot be updated, and the next start tries again: database={} sqlstate={}",
+                        spec.databaseId(),
+                        sqlState));
             }
             if (spec.logical()) {
                 SlotSetup.restore(connection, spec.databaseName(), spec.roleName());
@@ -78,6 +84,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
                 SlotSetup.remove(connection, spec.roleName(), hold);
             }
         }
+        return failure.isEmpty();
     }
 
     /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */

@@ -264,6 +264,10 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case StepResult.Provisioned provisioned -> onProvisioned(provisioned);
             case StepResult.Launched launched -> startup.onLaunched(launched);
             case StepResult.Verified verified -> onVerified(verified.writer());
+            case StepResult.Configured configured -> {
+                startup.onConfigured(configured);
+                onConfigured(configured.took());
+            }
             case StepResult.Sampled sampled -> onSampled(sampled);
             case StepResult.Measured measured -> owner.tell(measured.figures());
             case StepResult.StatementsPolled polled -> statements.onPolled(polled.statements());
@@ -279,7 +283,6 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
-            case CONFIGURE -> onConfigured(took);
             case PROBE -> {}
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
@@ -466,7 +469,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
         node.logs().listen(spec, listener);
         node.files().markServing(spec);
         monitor.forwardLog();
-        owner.tell(new GenerationEvent.Configured(spec.generation(), spec.wantedVersion(), startup.phases()));
+        owner.tell(new GenerationEvent.Configured(spec.generation(), startup.configuredVersion(), startup.phases()));
     }
 
     private void onSampled(StepResult.Sampled sampled) {

@@ -40,6 +40,7 @@ final class Startup {
     private Optional<CompletableFuture<StepResult>> dataFiles = Optional.empty();
 
     private int port;
+    private boolean mustConfigureAgain;
 
     /** How often a server was told to recover. The launch of a standby does not count. */
     private int attempts;
@@ -180,15 +181,25 @@ final class Startup {
         boolean switchSegment = beginsSegment();
         boolean managed = needsConfiguration();
         ServerRoles roles = server.roles();
-        context.steps().run(Step.CONFIGURE, () -> {
-            if (managed) {
-                node.queries().configure(spec, address, node.files().walHold(spec));
-            }
+        Instant began = context.now();
+        context.steps().start(Step.CONFIGURE, () -> {
+            boolean complete = !managed
+                    || node.queries().configure(spec, address, node.files().walHold(spec));
             if (switchSegment) {
                 node.queries().switchWalSegment(address);
             }
             roles.serve(address.socket().orElseThrow());
+            return new StepResult.Configured(complete, Duration.between(began, context.now()));
         });
+    }
+
+    void onConfigured(StepResult.Configured configured) {
+        mustConfigureAgain = !configured.complete();
+    }
+
+    /** A lower version than the wanted one makes the next start configure again. */
+    int configuredVersion() {
+        return spec.wantedVersion() - (mustConfigureAgain ? 1 : 0);
     }
 
     private boolean beginsSegment() {

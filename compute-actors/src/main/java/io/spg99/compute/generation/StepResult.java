@@ -24,6 +24,9 @@ sealed interface StepResult {
 
     record Verified(WriterAddress writer) implements StepResult {}
 
+    /** @param complete false if the next start must configure again */
+    record Configured(boolean complete, Duration took) implements StepResult {}
+
     record Sampled(Optional<ServerUsage> usage, ReadThroughFigures cache, Pacing pacing, long evictedNearShare)
             implements StepResult {}
 

@@ -246,6 +246,23 @@ class JobRunnerTest {
         assertTrue(generation.stop().orderly());
     }
 
+    @Test
+    void givenAnUpdateOfTheExtensionThatHasFailed_whenItsCauseIsGone_thenTheNextStartRepeatsIt() throws Exception {
+        assertEquals("", execute("CREATE EXTENSION pg_cron; ALTER EXTENSION pg_cron DROP SCHEMA cron_internal"));
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        generation.await(GenerationEvent.Ended.class);
+        database.known = ManagedConfiguration.VERSION - 1;
+        restart(3);
+        assertEquals("", execute("ALTER SCHEMA cron_internal RENAME TO unused"));
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        generation.await(GenerationEvent.Ended.class);
+        restart(4);
+
+        assertEquals("", execute("SELECT cron.schedule('@daily', 'SELECT')"));
+        assertEquals(ManagedConfiguration.VERSION, database.known);
+        assertTrue(generation.stop().orderly());
+    }
+
     private void startSlowJob() {
         Awaitility.await().until(() -> runJobs().report().running().equals(List.of("job \"slow\"")));
         Awaitility.await("the run has the process ID of its session")

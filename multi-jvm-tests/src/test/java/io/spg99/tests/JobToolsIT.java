@@ -232,6 +232,25 @@ class JobToolsIT {
     }
 
     @Test
+    void givenJobsInAnotherDatabaseAndAnOwnSchemaCron_whenImported_thenTheDataArrivesAndTheJobsAreNamed()
+            throws Exception {
+        try (SourceServer source = SourceServer.start(StockBuilds.TESTED, "cron.database_name=postgres")) {
+            source.createDatabase("shop", "");
+            source.execute("shop", "CREATE SCHEMA cron; CREATE TABLE cron.note AS SELECT 'kept'");
+            source.execute("postgres", """
+                    CREATE SCHEMA cron;
+                    CREATE TABLE cron.job (jobid, schedule, command, database, username, active, jobname) AS VALUES
+                        (4, '0 3 * * *', 'VACUUM', 'shop', current_user, true, 'nightly')""");
+
+            assertContains(
+                    run("db", "import", cli.name("jobs_central"), "--from", source.dsn("shop"))
+                            .err(),
+                    "these jobs stay behind in postgres: nightly.");
+        }
+        assertEquals("kept", databases.query("jobs_central", "TABLE cron.note"));
+    }
+
+    @Test
     void givenADumpWithJobs_whenImportedAndCopiedOn_thenItsOwnJobsStayActiveAndRunOnlyWhenTurnedOn() throws Exception {
         String loaded = cli.name("jobs_loaded");
         String file = Files.writeString(directory.resolve("shop.sql"), DUMP).toString();

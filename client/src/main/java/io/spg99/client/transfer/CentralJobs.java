@@ -21,6 +21,10 @@ record CentralJobs(List<String> rows, List<Finding> findings) {
 
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
+    /** People create a schema cron for foreign tables that reach the jobs. The extension cannot be created beside it. */
+    private static final String TAKEN_SCHEMAS =
+            "SELECT nspname FROM pg_namespace WHERE nspname IN ('cron', 'cron_internal') ORDER BY 1";
+
     /** Old versions of pg_cron lack the column jobname. */
     private static final String READ = """
             SELECT to_jsonb(j)::text, schedule, coalesce(to_jsonb(j) ->> 'jobname', 'job ' || jobid), active
@@ -42,8 +46,9 @@ record CentralJobs(List<String> rows, List<Finding> findings) {
                         > 0) {
             return NONE;
         }
+        List<String> taken = Sql.strings(source, TAKEN_SCHEMAS);
         try (Connection central = endpoint.with("dbname", home.get()).connect()) {
-            return read(central, home.get(), database);
+            return read(central, home.get(), database, taken);
         } catch (SQLException | TransferFailure e) {
             String cause = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             return new CentralJobs(List.of(), List.of(incomplete(home.get(), "they cannot be read (" + cause + ")")));
@@ -63,7 +68,8 @@ record CentralJobs(List<String> rows, List<Finding> findings) {
         }
     }
 
-    private static CentralJobs read(Connection central, String home, String database) throws SQLException {
+    private static CentralJobs read(Connection central, String home, String database, List<String> takenSchemas)
+            throws SQLException {
         if (Sql.number(central, "SELECT count(to_regclass('cron.job'))") == 0) {
             return NONE;
         }
@@ -73,6 +79,17 @@ record CentralJobs(List<String> rows, List<Finding> findings) {
                 READ,
                 row -> new Job(row.getString(1), row.getString(2), row.getString(3), row.getBoolean(4)),
                 database);
+        if (!takenSchemas.isEmpty()) {
+            return new CentralJobs(
+                    List.of(),
+                    Finding.about(
+                            jobs.stream().map(Job::name).toList(),
+                            WARNING,
+                            "job",
+                            "The database has its own schema %s, which pg_cron needs, so these jobs stay behind in %s"
+                                    .formatted(takenSchemas.getFirst(), home),
+                            "Rename that schema after the import, create the extension, and schedule them again."));
+        }
         List<Finding> findings = new ArrayList<>(Finding.about(
                 jobs.stream().map(Job::name).toList(),
                 NOTE,

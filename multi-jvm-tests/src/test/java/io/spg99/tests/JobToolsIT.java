@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.spg99.storage.agent.Statements;
 import io.spg99.storage.postgres.Programs;
 import io.spg99.testing.rules.Slow;
 import io.spg99.tests.process.ApiClient;
@@ -208,6 +209,20 @@ class JobToolsIT {
                         .equals("rights"));
         assertContains(
                 run("jobs", cli.name("jobs_blocked")).err(), "No job can start, because the role that owns pg_cron");
+    }
+
+    @Test
+    void givenALockThatBlocksJobsAndTheirList_whenJobsAreListed_thenTheErrorSaysWhyNoneStarts() throws Exception {
+        databases.create("jobs_locked", "CREATE EXTENSION pg_cron; SELECT cron.schedule('1 second', 'SELECT')");
+        try (Connection holder = databases.connect("jobs_locked")) {
+            holder.setAutoCommit(false);
+            Statements.execute(holder, "LOCK cron.job_run_details");
+
+            Awaitility.await()
+                    .untilAsserted(() -> assertContains(
+                            cli.run("jobs", cli.name("jobs_locked")).err(),
+                            "no job can start, because a transaction holds a lock"));
+        }
     }
 
     @Test

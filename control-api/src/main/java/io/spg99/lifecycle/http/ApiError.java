@@ -164,6 +164,10 @@ final class ApiError extends RuntimeException {
         return new ApiError(StatusCodes.GATEWAY_TIMEOUT, "Timeout", message, Map.of());
     }
 
+    ApiError withMessage(String message) {
+        return new ApiError(status, error, message, details);
+    }
+
     StatusCode status() {
         return status;
     }

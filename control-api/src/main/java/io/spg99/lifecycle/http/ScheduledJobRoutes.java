@@ -30,6 +30,9 @@ final class ScheduledJobRoutes {
 
     private static final int DEFAULT_JOBS = 100;
 
+    /** This is longer than the agent waits, so it has usually reported the lock by then. */
+    private static final String LIMIT_LOCK_WAITS = "SET lock_timeout = '5s'";
+
     private interface Reading {
         HttpResponse answer(Found database, OwnerSession session) throws SQLException;
     }
@@ -110,16 +113,30 @@ final class ScheduledJobRoutes {
     private CompletionStage<HttpResponse> read(ApiRequest request, Reading reading) {
         return DatabaseRoutes.find(catalog, request)
                 .thenCompose(found -> sessions.read(
-                                found.tenant(),
-                                found.row().spec().name(),
-                                request.address(),
-                                session -> reading.answer(found, session))
+                                found.tenant(), found.row().spec().name(), request.address(), session -> {
+                                    session.execute(LIMIT_LOCK_WAITS);
+                                    return reading.answer(found, session);
+                                })
                         .orTimeout(timeLimit.toMillis(), TimeUnit.MILLISECONDS)
-                        .exceptionally(failure -> {
-                            throw failure instanceof TimeoutException
-                                    ? ApiError.timeout("the jobs were not read within the time limit: try again")
-                                    : JobServices.error(failure);
-                        }));
+                        .exceptionallyCompose(failure -> explain(found, failure)));
+    }
+
+    /** What keeps the jobs from starting often keeps them from being read too, so the error names it. */
+    private CompletionStage<HttpResponse> explain(Found database, Throwable failure) {
+        ApiError error = failure instanceof TimeoutException
+                ? ApiError.timeout("the jobs were not read within the time limit: try again")
+                : JobServices.error(failure);
+        boolean enabled = JobSetting.isOn(database.row().shown().more());
+        return catalog.databases()
+                .jobs()
+                .obstacle(database.row().spec().databaseId())
+                .exceptionally(unknown -> Optional.empty())
+                .thenApply(obstacle -> {
+                    throw obstacle.filter(any -> enabled)
+                            .map(found -> error.withMessage(
+                                    "no job can start, because " + found.sentence() + "; " + error.getMessage()))
+                            .orElse(error);
+                });
     }
 
     private static Map<String, Object> json(CronTables.Job job, boolean enabled) {

@@ -18,32 +18,6 @@ final class IndexRebuild {
     /** This class of SQLSTATE includes all names that PostgreSQL cannot find. */
     private static final String UNKNOWN_NAME = "42";
 
-    /** The table's schema stands for the path that a client sets itself. A tenant must not choose a superuser's path. */
-    private static final String PATH = """
-            SELECT format('search_path=%%s, %%s', coalesce((
-                SELECT string_agg(substr(setting, length('search_path=') + 1), ', ' ORDER BY setrole DESC, setdatabase DESC)
-                FROM pg_db_role_setting, unnest(setconfig) setting
-                WHERE starts_with(setting, 'search_path=') AND setrole IN (0, relowner)
-                  AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
-            ), '"$user", public'), relnamespace::regnamespace)
-            FROM pg_class c JOIN pg_roles r ON r.oid = relowner WHERE c.oid = %s::regclass AND NOT rolsuper""";
-
-    /**
-     * The index's own functions get the path, and those that they call inherit it as usual. A superuser's function gets
-     * none, because another one may call it with a superuser's rights.
-     */
-    private static final String LEND_PATH = """
-            UPDATE pg_proc SET proconfig = array_append(proconfig, %s)
-            WHERE oid IN (SELECT call[1]::oid
-                          FROM pg_index, regexp_matches(concat(indexprs::text, indpred::text), 'funcid (\\d+)', 'g') AS call
-                          WHERE indexrelid = %s::regclass)
-              AND proowner NOT IN (SELECT oid FROM pg_roles WHERE rolsuper)
-              AND NOT EXISTS (SELECT FROM unnest(proconfig) setting WHERE starts_with(setting, 'search_path='))
-            RETURNING oid""";
-
-    private static final String REMOVE_PATH =
-            "UPDATE pg_proc SET proconfig = nullif(trim_array(proconfig, 1), '{}') WHERE oid = ANY ('{%s}')";
-
     private IndexRebuild() {}
 
     /** Blocks. After an error the session must be closed, because its transaction may be open. */
@@ -52,11 +26,11 @@ final class IndexRebuild {
         try {
             BuildChange.executeOverRows(tenant, reindex);
         } catch (SQLException e) {
-            List<String> path = lacksName(e) ? column(tenant, PATH.formatted(literal(index))) : List.of();
+            List<String> path = lacksName(e) ? column(tenant, findPath(index)) : List.of();
             if (path.isEmpty()) {
                 throw e;
             }
-            runWithPath(tenant, reindex, LEND_PATH.formatted(literal(path.getFirst()), literal(index)));
+            runWithPath(tenant, reindex, lendPath(path.getFirst(), index));
         }
     }
 
@@ -73,8 +47,40 @@ final class IndexRebuild {
                             e)
                     : e;
         }
-        execute(tenant, REMOVE_PATH.formatted(String.join(",", functions)));
+        execute(tenant, removePath(functions));
         execute(tenant, "COMMIT");
+    }
+
+    /** The table's schema stands for the path that a client sets itself. A tenant must not choose a superuser's path. */
+    private static String findPath(String index) {
+        return """
+                SELECT format('search_path=%%s, %%s', coalesce((
+                    SELECT string_agg(substr(setting, length('search_path=') + 1), ', ' ORDER BY setrole DESC, setdatabase DESC)
+                    FROM pg_db_role_setting, unnest(setconfig) setting
+                    WHERE starts_with(setting, 'search_path=') AND setrole IN (0, relowner)
+                      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+                ), '"$user", public'), relnamespace::regnamespace)
+                FROM pg_class c JOIN pg_roles r ON r.oid = relowner WHERE c.oid = %s::regclass AND NOT rolsuper""".formatted(literal(index));
+    }
+
+    /**
+     * The index's own functions get the path, and those that they call inherit it as usual. A superuser's function gets
+     * none, because another one may call it with a superuser's rights.
+     */
+    private static String lendPath(String path, String index) {
+        return """
+                UPDATE pg_proc SET proconfig = array_append(proconfig, %s)
+                WHERE oid IN (SELECT call[1]::oid
+                              FROM pg_index, regexp_matches(concat(indexprs::text, indpred::text), 'funcid (\\d+)', 'g') AS call
+                              WHERE indexrelid = %s::regclass)
+                  AND proowner NOT IN (SELECT oid FROM pg_roles WHERE rolsuper)
+                  AND NOT EXISTS (SELECT FROM unnest(proconfig) setting WHERE starts_with(setting, 'search_path='))
+                RETURNING oid""".formatted(literal(path), literal(index));
+    }
+
+    private static String removePath(List<String> functions) {
+        return "UPDATE pg_proc SET proconfig = nullif(trim_array(proconfig, 1), '{}') WHERE oid = ANY ('{%s}')"
+                .formatted(String.join(",", functions));
     }
 
     private static boolean lacksName(SQLException error) {

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -177,7 +176,7 @@ record UpgradeStatements(String build, Duration limit) {
     private static String cause(SQLException error) {
         ServerErrorMessage sent = error instanceof PSQLException reported ? reported.getServerErrorMessage() : null;
         String detail = sent != null && DEPENDENT_OBJECTS.equals(sent.getSQLState()) ? sent.getDetail() : null;
-        return Stream.ofNullable(detail).flatMap(String::lines).findFirst().orElse("SQLSTATE " + error.getSQLState());
+        return detail == null ? "SQLSTATE " + error.getSQLState() : detail.split("\n", 2)[0];
     }
 
     /** Like an index build, this evaluates expressions with the rights of the table's owner. */

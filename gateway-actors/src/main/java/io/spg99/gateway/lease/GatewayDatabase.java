@@ -97,8 +97,9 @@ final class GatewayDatabase {
      * @param waits       for a lease, or for word that the last one holds
      */
     private record Holder(int connections, int queue, int idle, boolean onlyIfAwake, int generation, boolean waits) {
+        /** Clients that are no reason to wake the database are no reason to keep it awake either. */
         static Holder waiting(int connections, boolean onlyIfAwake, int generation) {
-            return new Holder(connections, 0, 0, onlyIfAwake, generation, true);
+            return new Holder(connections, 0, onlyIfAwake ? connections : 0, onlyIfAwake, generation, true);
         }
 
         Holder with(Count count) {

@@ -40,15 +40,11 @@ final class PlantedValues {
     static List<String> bySql(Connection owner) throws SQLException {
         List<String> found = new ArrayList<>();
         Statements.execute(owner, "BEGIN; SET LOCAL ROLE pg_read_all_data");
-        for (String relation : FirstColumn.strings(owner, READABLE)) {
-            if (FirstColumn.number(
-                            owner,
-                            "SELECT count(*) FROM (TABLE %s) t WHERE t::text ~ '%s'".formatted(relation, PATTERN))
-                    > 0) {
-                found.add(relation.startsWith("pg_toast.") ? "TOAST" : relation);
-            }
-        }
-        Statements.execute(owner, "RESET ROLE; SET LOCAL enable_seqscan = off; SET LOCAL enable_indexscan = off");
+        found.addAll(search(owner, READABLE));
+        Statements.execute(owner, "RESET ROLE");
+        // Policies hide these rows from pg_read_all_data, but not from the owner.
+        found.addAll(search(owner, "SELECT oid::regclass FROM pg_class WHERE relrowsecurity"));
+        Statements.execute(owner, "SET LOCAL enable_seqscan = off; SET LOCAL enable_indexscan = off");
         if (FirstColumn.number(owner, "SELECT count(*) FROM pg_stat_statements WHERE query ~ '" + PATTERN + "'") > 0) {
             found.add("statements");
         }
@@ -66,6 +62,17 @@ final class PlantedValues {
             }
         }
         Statements.execute(owner, "ROLLBACK");
+        return found;
+    }
+
+    private static List<String> search(Connection session, String relations) throws SQLException {
+        List<String> found = new ArrayList<>();
+        for (String relation : FirstColumn.strings(session, relations)) {
+            String count = "SELECT count(*) FROM (TABLE %s) t WHERE t::text ~ '%s'".formatted(relation, PATTERN);
+            if (FirstColumn.number(session, count) > 0) {
+                found.add(relation.startsWith("pg_toast.") ? "TOAST" : relation);
+            }
+        }
         return found;
     }
 

@@ -121,8 +121,11 @@ class MaskedBranchIT {
         assertTrue(text.toString().contains(words), text::toString);
     }
 
-    /** Reads every route of the API's document but the stream of events, which /v2/activity repeats. */
-    private void assertNoRouteHasAValue(ApiClient key, List<String> databases) {
+    /**
+     * Fails if a route of the API's document shows a value, and returns the paths that have answered. It leaves out the
+     * stream of events, which /v2/activity repeats.
+     */
+    private List<String> searchAllRoutes(ApiClient key, List<String> databases) {
         List<String> answered = new ArrayList<>();
         for (Map.Entry<String, JsonNode> route :
                 dev.api().get("/v2/openapi.json").body().get("paths").properties()) {
@@ -141,7 +144,7 @@ class MaskedBranchIT {
                 }
             }
         }
-        assertHas(databases.getLast() + "/jobs/1/runs", answered);
+        return answered;
     }
 
     private String file(String script) throws IOException {
@@ -247,7 +250,10 @@ class MaskedBranchIT {
             assertMasked("masked-ci");
             assertEquals("again", branches.text("masked-ci", "SELECT obj_description('seen'::regclass)"));
             assertHas(PlantedValues.WORD, dev.api().get(branches.path(PARENT) + "/logs?limit=500"));
-            assertNoRouteHasAValue(asBranch, List.of(PARENT, "masked-ci"));
+            assertHas("masked-ci/losses", searchAllRoutes(asBranch, List.of(PARENT, "masked-ci")));
+            ApiClient.Answer runs = dev.api().get(branches.path("masked-ci") + "/jobs/1/runs");
+            assertEquals(200, runs.status(), runs::toString);
+            assertNoValue(runs);
         } finally {
             dev.api().delete("/v2/keys/" + key.get("id").asText());
             dev.api().delete(required);
@@ -368,7 +374,7 @@ class MaskedBranchIT {
                         "bare",
                         "--schema-only",
                         "--prepare",
-                        file("INSERT INTO person (email) VALUES ('seed')"))
+                        file("INSERT INTO person (email) VALUES ('seed'); SELECT cron.unschedule(1)"))
                 .good();
 
         try (Connection parent = branches.connect(PARENT);
@@ -377,7 +383,12 @@ class MaskedBranchIT {
                     .filter(line -> !line.startsWith("large object"))
                     .map(line -> line.replace("person_id_seq 1 900", "person_id_seq 1 1"))
                     .toList();
-            assertEquals(expected, Checksums.schema(bare));
+            // The sequences of an extension continue after the values that the running parent has reserved.
+            assertEquals(
+                    expected,
+                    Checksums.schema(bare).stream()
+                            .map(line -> line.replaceFirst("^(sequence cron \\w+ 1) 33$", "$1 1"))
+                            .toList());
             assertEquals(List.of(), PlantedValues.bySql(bare));
             assertEquals(
                     List.of("1 seed"), FirstColumn.strings(bare, "SELECT id || ' ' || emails FROM person, digest"));

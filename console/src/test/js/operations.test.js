@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasRoutineReason, mergeRecords, newest, reasonWords, rowsOf } from './activity-rows.js';
-import { awaitEnd } from './outcome.js';
+import { awaitEnd, mayCancel } from './outcome.js';
 
 globalThis.localStorage = { getItem: () => 'en' };
 const { hasText, t } = await import('./words.js');
@@ -72,6 +72,12 @@ test('the wait ends without a record, and at a refusal', async () => {
   assert.equal(await awaitEnd({}), undefined);
   assert.equal(await awaitEnd({ operation_id: 'a' }), undefined);
   await assert.rejects(awaitEnd({ operation_id: 'a' }), { status: 403 });
+});
+
+test('only a running operation that the key could begin offers its cancellation', () => {
+  const offered = (kind, state = 'running') => mayCancel({ kind, state }, (permission) => permission === 'can_delete', false);
+  assert.deepEqual(['restore', 'upgrade', 'recovery', 'node_drain'].map((kind) => offered(kind)), [true, false, false, false]);
+  assert.equal(offered('restore', 'failed'), false);
 });
 
 test('a reason is shown only if it adds something', () => {

@@ -44,7 +44,7 @@ public final class Main {
                         TokenCommands.all().stream(),
                         RotateCommands.all().stream(),
                         PointCommands.all().stream(),
-                        Stream.of(OperationCommands.list()),
+                        Stream.of(OperationCommands.list(), OperationCommands.cancel()),
                         TimelineCommands.all().stream(),
                         Stream.of(ApplyCommand.command(), McpCommand.command()),
                         ProfileCommands.all().stream(),

@@ -29,6 +29,28 @@ final class OperationCommands {
                 .examples("", "acme/shop", "--state failed");
     }
 
+    static Command cancel() {
+        return Command.of(
+                        "operations cancel",
+                        "ID",
+                        "Cancel a long operation, and leave its database as it was.",
+                        OperationCommands::cancel)
+                .examples("5f0c1e7a9b3d4c2e8a6f1b7d3c9e0a42");
+    }
+
+    private static void cancel(Call call) {
+        String id = call.argument(0);
+        if (id.isBlank()) {
+            throw Failure.wrongCall("name the ID of an operation, as 'spg99 operations' lists it");
+        }
+        Json operation = call.api().post(PATH + Api.path(id, "cancel"), Json.object());
+        String reason = operation.isNull("error") ? "it was cancelled" : operation.text("error");
+        call.say(Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".");
+        if (!call.output().isTable()) {
+            call.printOne(operation);
+        }
+    }
+
     private static void list(Call call) {
         if (call.has("--id")) {
             if (call.required("--id").isBlank()) {

@@ -48,6 +48,20 @@ class UpgradeCommandTest {
     }
 
     @Test
+    void aCancellationSaysWhatItHasEnded_orWhyItIsTooLate() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            platform.answers.put(
+                    "/v2/operations/one/cancel", new Api.Answer(200, "{\"error\": \"the upgrade was cancelled\"}"));
+            platform.answers.put("/v2/operations/two/cancel", FakePlatform.error(409, "Conflict", "it is too late"));
+
+            assertEquals(
+                    "The upgrade was cancelled.\n",
+                    platform.run("operations", "cancel", "one").err());
+            assertEquals(1, platform.run("operations", "cancel", "two").exitCode());
+        }
+    }
+
+    @Test
     void aLossNeedsAConfirmation_andAnUpgradeNamesTheWayBack() throws IOException {
         String loss = "'from_version': 17, 'losses': [{'message': 'a slot'}]";
         assertTrue(run(loss, "").err().contains("a slot Confirm with --yes"));

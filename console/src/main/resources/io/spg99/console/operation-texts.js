@@ -1,6 +1,9 @@
 // Describes long operations and their losses in the user's language.
 
 import { html, nothing } from 'lit-html';
+import { cancel, mayCancel } from './outcome.js';
+import { may, mayManageNodes } from './rights.js';
+import { ask, say } from './ui.js';
 import { hasText, t } from './words.js';
 import './words-operations.js';
 
@@ -13,8 +16,24 @@ export function recordView(operation, named) {
   const title = hasText(`op_${kind}`) ? t(`op_${kind}`) : kind;
   return html`${named && database ? html`<b>${tenant} / ${database}</b> ` : nothing}${target ? `${title}: ${target}` : title}
     <span class="state ${state}"><i aria-hidden="true"></i>${t(`op_${state}`)}</span>
+    ${mayCancel(operation, may, mayManageNodes()) ? html`<button class="quiet" @click=${() => askToCancel(operation, title)}>${t('op_cancel')}</button>` : nothing}
     ${progress || error ? html`<small class="change ${state === 'failed' ? 'problem' : ''}" lang="en">${error ?? progress}</small>` : nothing}
     ${lossesView(t(state === 'running' ? 'losses_expected' : 'losses_had'), losses)} ${upgradedView(operation)}`;
+}
+
+/** @param {import('./types.js').Operation} operation @param {string} title */
+function askToCancel({ id, tenant, database, target }, title) {
+  ask({
+    title: t('op_cancel_title'),
+    action: t('op_cancel'),
+    dismiss: () => t('op_keep'),
+    dangerous: true,
+    view: () => html`<p>${title}: <b>${database ? `${tenant} / ${database}` : target}</b></p> <p>${t('op_cancel_hint')}</p>`,
+    work: async () => {
+      await cancel(id);
+      say(t('op_cancel_done'));
+    },
+  });
 }
 
 /** Shows how to go back from an upgrade, and which indexes may need work. @param {import('./types.js').Operation} operation */

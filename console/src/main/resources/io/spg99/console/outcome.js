@@ -1,6 +1,6 @@
-// Waits for the outcome of a long operation.
+// Waits for the outcome of a long operation, or cancels it.
 
-import { ApiError, get, pathOf } from './api.js';
+import { ApiError, get, pathOf, post } from './api.js';
 
 const POLL_MS = 500;
 
@@ -35,6 +35,30 @@ export async function awaitEnd({ operation_id: id }, onProgress) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
   return undefined;
+}
+
+/** The kinds that the API can cancel, each with the permissions that this needs. @type {Record<string, string[]>} */
+const CANCELLED_WITH = {
+  branch: ['can_create_db'],
+  restore_point: ['can_create_db'],
+  table_restore: ['can_create_db'],
+  restore: ['can_delete'],
+  reset: ['can_delete'],
+  build_change: ['can_scale', 'can_delete'],
+  upgrade: ['can_scale', 'can_delete'],
+  move: ['can_scale'],
+  verify: ['can_scale'],
+  repair: ['can_scale'],
+};
+
+/** @param {import('./types.js').Operation} operation @param {(permission: string) => boolean} may @param {boolean} managesNodes */
+export function mayCancel({ kind, state }, may, managesNodes) {
+  return state === 'running' && (['node_drain', 'group_drain'].includes(kind) ? managesNodes : !!CANCELLED_WITH[kind]?.every((permission) => may(permission)));
+}
+
+/** @param {string} id of an operation */
+export function cancel(id) {
+  return post(`/v2/operations/${encodeURIComponent(id)}/cancel`);
 }
 
 /**

@@ -3,8 +3,8 @@
 import { html, nothing } from 'lit-html';
 import { pathOf, post } from './api.js';
 import { lossesView, upgradedView } from './operation-texts.js';
-import { awaitEnd } from './outcome.js';
-import { ask, Refusal, say } from './ui.js';
+import { awaitEnd, cancel } from './outcome.js';
+import { ask, attempt, Refusal, say } from './ui.js';
 import { t } from './words.js';
 
 /** Shows the result of the check, and offers the upgrade only if there is no obstacle. @param {import('./types.js').Database} database @param {number} version */
@@ -23,6 +23,7 @@ export async function askToUpgrade(database, version) {
     return;
   }
   let progress = '';
+  let id = '';
   /** @param {string} step */
   const show = (step) => {
     progress = step;
@@ -34,9 +35,11 @@ export async function askToUpgrade(database, version) {
     dismiss: () => t(progress ? 'close' : 'cancel'),
     dangerous: true,
     view: () => html`<p>${t('upgrade_checked')}</p> <p>${t('upgrade_hint')}</p> ${lossesView(t('losses_expected'), losses)}
-      ${progress ? html`<progress aria-label=${t('op_upgrade')}></progress><p class="hint" lang="en">${progress}</p>` : nothing}`,
+      ${progress ? html`<progress aria-label=${t('op_upgrade')}></progress><p class="hint" lang="en">${progress}</p>` : nothing}
+      ${progress ? html`<button type="button" class="quiet" @click=${() => attempt(() => cancel(id))}>${t('op_cancel')}</button>` : nothing}`,
     work: async () => {
       const accepted = await post(path, { postgres_version: version });
+      id = accepted.operation_id;
       const record = await awaitEnd(accepted, show).finally(() => show(''));
       if (record?.state !== 'succeeded') {
         throw new Refusal(t('failed', { why: record?.error ?? accepted.message ?? '' }));

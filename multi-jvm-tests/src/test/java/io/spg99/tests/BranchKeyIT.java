@@ -37,6 +37,7 @@ class BranchKeyIT {
     /** The operations that admit a branch key. Every other one in openapi.json must refuse it. */
     private static final Set<String> ALLOWED = Set.of(
             "getOperation",
+            "cancelOperation",
             "listLosses",
             "listTenants",
             "getKey",

@@ -30,6 +30,9 @@ final class KnownCommands {
     /** Commands that pass everything after their first argument to another program. */
     private final Set<String> passingOn = new HashSet<>();
 
+    /** The client's options that take a value, each after its command's full name. */
+    private final Set<String> withValue = new HashSet<>();
+
     private KnownCommands() {}
 
     static KnownCommands load(Path root) throws IOException, ReflectiveOperationException {
@@ -59,8 +62,12 @@ final class KnownCommands {
                 // A group such as "db" is also a name that the manual may use.
                 optionsOf(name.substring(0, name.lastIndexOf(' ')));
                 for (Object option : ((Stream<?>) call(command, "allOptions")).toList()) {
-                    ((List<?>) call(option, "names"))
-                            .forEach(form -> optionsOf(name).add(String.valueOf(form)));
+                    for (Object form : (List<?>) call(option, "names")) {
+                        optionsOf(name).add(String.valueOf(form));
+                        if (!call(option, "value").equals("")) {
+                            withValue.add(name + " " + form);
+                        }
+                    }
                 }
                 if ((Boolean) call(command, "passesOn")) {
                     passingOn.add(name);
@@ -85,9 +92,12 @@ final class KnownCommands {
                 i++;
             } else if (word.matches("--?[a-zA-Z].*")) {
                 given.add(word.replaceFirst("=.*", ""));
+                if (isGroup(command) && withValue.contains(command + " " + word)) {
+                    i++;
+                }
             } else if (passingOn.contains(command)) {
                 break;
-            } else if (isGroup(command)) {
+            } else if (isGroup(command) && !isDatabaseOf(command, word)) {
                 if (!Character.isLowerCase(word.charAt(0))) {
                     // A placeholder, such as COMMAND.
                     return Optional.empty();
@@ -100,6 +110,11 @@ final class KnownCommands {
         }
         given.removeAll(optionsOf(command));
         return given.stream().findFirst();
+    }
+
+    /** This is the only group that is also a command with an argument. */
+    private static boolean isDatabaseOf(String command, String word) {
+        return command.equals(TOP + " operations") && word.contains("/");
     }
 
     private boolean isGroup(String command) {

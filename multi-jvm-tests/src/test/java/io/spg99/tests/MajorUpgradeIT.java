@@ -1,5 +1,7 @@
 package io.spg99.tests;
 
+import java.util.concurrent.FutureTask;
+import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -60,6 +62,13 @@ class MajorUpgradeIT {
             CREATE INDEX ON note USING hnsw (embedding vector_l2_ops);
             SELECT lo_from_bytea(0, convert_to(body, 'UTF8')) FROM note;
             GRANT SELECT ON note TO service""";
+
+    /** Each row in {@code pause} stands for a large table. */
+    private static final String SLOW_INDEX = """
+            CREATE EXTENSION amcheck; CREATE TABLE pause (seconds int); CREATE TABLE page AS SELECT 'A' AS title;
+            CREATE FUNCTION key(title text) RETURNS text IMMUTABLE LANGUAGE plpgsql
+                AS 'BEGIN PERFORM pg_sleep(seconds) FROM public.pause; RETURN lower(title); END';
+            CREATE INDEX by_key ON page (key(title))""";
 
     private Path directory;
     private Path data;
@@ -233,6 +242,122 @@ class MajorUpgradeIT {
                             .findValuesAsText("state")
                             .equals(List.of("ready")));
         }
+    }
+
+    /** {@code DatabaseCancellationTest} has every step of the actor. This has those at which a process runs. */
+    @Test
+    void aCancellationAtEachStepLosesNoCommit_andClientsSoonWorkAgain() throws Exception {
+        create("{\"name\": \"shop\", \"postgres_version\": 17, \"locale\": \"en-US\"}");
+        sql("shop", SLOW_INDEX);
+        try (Ledger ledger = ledger()) {
+            cancelAt(ledger, "the drain", beginSlowUpgrade(""), () -> true);
+            cancelAt(ledger, "pg_upgrade", beginSlowUpgrade(""), () -> isClosed() && serverRuns("18", true));
+            cancelAt(ledger, "the index", beginSlowUpgrade(""), () -> isClosed() && rebuildsIndex());
+            cancelRestore(ledger);
+
+            ledger.stop();
+            ledger.verify();
+            assertIntact("shop", 17);
+            await("only the database's own timeline is left", () -> !hasOrigin());
+        }
+    }
+
+    /** The pause is committed after the request, so it delays only the seal that has all commits. */
+    private String beginSlowUpgrade(String fields) throws SQLException {
+        sql("shop", "DELETE FROM pause");
+        try (Connection open = connect("shop")) {
+            open.setAutoCommit(false);
+            Statements.execute(open, "INSERT INTO pause VALUES (900)");
+            ApiClient.Answer answer =
+                    dev.api().post(DATABASES + "/shop/upgrade", "{\"postgres_version\": 18" + fields + "}");
+            assertEquals(202, answer.status(), answer::toString);
+            open.commit();
+            return answer.body().path("operation_id").asText();
+        }
+    }
+
+    private void cancelRestore(Ledger ledger) throws Exception {
+        FutureTask<ApiClient.Answer> restore =
+                new FutureTask<>(() -> dev.api().post(DATABASES + "/shop/restore", "{\"at\": \"now\"}"));
+        Thread.ofVirtual().start(restore);
+        // The server is suspended, because the seal would otherwise end before the cancellation.
+        String server = Awaitility.await("the server of the restore")
+                .pollInterval(Duration.ofMillis(5))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(this::sealServers, found -> !found.isEmpty())
+                .getFirst();
+        Programs.run(List.of("sh", "-c", "kill -STOP " + server), Map.of(), "", Limits.HANG);
+        String id = Awaitility.await("the record of the restore")
+                .until(
+                        () -> dev.api()
+                                .get("/v2/operations?kind=restore")
+                                .body()
+                                .findValuesAsText("id"),
+                        ids -> !ids.isEmpty())
+                .getFirst();
+        cancel(id);
+        Programs.run(List.of("sh", "-c", "kill -CONT " + server + " || true"), Map.of(), "", Limits.HANG);
+        assertOpen(ledger);
+        assertEquals(409, restore.get().status());
+    }
+
+    private void cancelAt(Ledger ledger, String step, String id, Callable<Boolean> isReached) throws Exception {
+        Awaitility.await(step)
+                .pollInterval(Duration.ofMillis(20))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(isReached);
+        long asked = System.nanoTime();
+        cancel(id);
+        assertOpen(ledger);
+        progress.publishEntry("clients work and the seal has ended %d ms after a cancellation at %s"
+                .formatted(Duration.ofNanos(System.nanoTime() - asked).toMillis(), step));
+    }
+
+    private void cancel(String id) {
+        ApiClient.Answer answer = dev.api().post("/v2/operations/" + id + "/cancel", "");
+        assertEquals("cancelled", answer.body().path("state").asText(), answer::toString);
+    }
+
+    private void assertOpen(Ledger ledger) throws Exception {
+        long since = System.nanoTime();
+        sql("shop", "DELETE FROM pause");
+        Duration waited = Duration.ofNanos(System.nanoTime() - since);
+        assertTrue(waited.toSeconds() < 10, "a client has waited for " + waited);
+        ledger.awaitProgress(20);
+        Awaitility.await("the servers of the seal end")
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .until(() -> sealServers().isEmpty());
+    }
+
+    private boolean isClosed() {
+        return view("shop").path("state").asText().equals("stopped");
+    }
+
+    private boolean rebuildsIndex() throws IOException {
+        return sealServers().stream()
+                .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
+                .flatMap(ProcessHandle::children)
+                .anyMatch(child -> titleOf(child).contains("REINDEX"));
+    }
+
+    private static String titleOf(ProcessHandle process) {
+        try {
+            return Files.readString(Path.of("/proc/" + process.pid() + "/cmdline"));
+        } catch (IOException ended) {
+            return "";
+        }
+    }
+
+    /** Returns the IDs of their processes. */
+    private List<String> sealServers() throws IOException {
+        List<String> found = new ArrayList<>();
+        for (Path pgdata : FileTree.children(data.resolve("postgres/seal"))) {
+            Path file = pgdata.resolve("postmaster.pid");
+            if (Files.exists(file)) {
+                Files.readAllLines(file).stream().limit(1).forEach(found::add);
+            }
+        }
+        return found;
     }
 
     private void killAtEachStep() throws IOException, SQLException {

@@ -242,4 +242,28 @@ class TableRestoreIT {
         assertEquals("t", databases.query("failing", "SELECT to_regnamespace('saved') IS NULL"));
         databases.awaitNoBranchOf("failing");
     }
+
+    @Test
+    void givenARestoreThatIsCancelled_thenNoTableAndNoBranchRemain() throws Exception {
+        String before = databases.create("cancelled", """
+                CREATE TABLE sale AS SELECT generate_series(1, 1000) id; CREATE INDEX ON sale (id);
+                CREATE FUNCTION pause() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(900); END';
+                CREATE EVENT TRIGGER pause ON ddl_command_end WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION pause();
+                ALTER EVENT TRIGGER pause ENABLE ALWAYS""");
+        JsonNode paused = start("cancelled", Map.of("table", "sale", "as", "saved.sale", "at", before));
+        String sleepers = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+        Awaitility.await("the rows are copied")
+                .until(() -> databases.query("cancelled", sleepers).equals("1"));
+
+        assertEquals(
+                200,
+                dev.api()
+                        .post("/v2/operations/" + paused.get("id").asText() + "/cancel", "")
+                        .status());
+
+        databases.awaitNoBranchOf("cancelled");
+        Awaitility.await("its session ends")
+                .until(() -> databases.query("cancelled", sleepers).equals("0"));
+        assertEquals("t", databases.query("cancelled", "SELECT to_regnamespace('saved') IS NULL"));
+    }
 }

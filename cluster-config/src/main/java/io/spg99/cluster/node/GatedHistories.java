@@ -49,6 +49,11 @@ record GatedHistories(Histories histories, ManifestFormats formats) implements H
         return unlessRefused(DatabaseReply.Conflict::new, () -> histories.move(databaseId, move));
     }
 
+    @Override
+    public CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
+        return histories.cancel(databaseId, operationId);
+    }
+
     private <T> CompletionStage<T> unlessRefused(Function<String, T> refusal, Supplier<CompletionStage<T>> request) {
         return formats.whyNoSeals()
                 .map(reason -> completedStage(refusal.apply(reason)))

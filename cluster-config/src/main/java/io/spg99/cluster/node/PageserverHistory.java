@@ -9,9 +9,11 @@ import io.spg99.nodes.pageserver.RedoWorker;
 import io.spg99.nodes.pageserver.Sealer;
 import io.spg99.nodes.pageserver.SnapshotForSeal;
 import io.spg99.nodes.pageserver.WalUploader;
+import io.spg99.nodes.pageserver.WatchedWork;
 import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.Inspection;
 import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.integrity.IntegrityReport;
@@ -19,6 +21,7 @@ import io.spg99.storage.postgres.PostgresBuilds;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.WalHistory;
@@ -37,6 +40,7 @@ record PageserverHistory(
         Sealer sealer,
         Collector collector,
         TimelineDeletion deletion,
+        Pins pins,
         CommitReader reader,
         RedoWorker redo,
         ManifestFormats formats,
@@ -49,15 +53,26 @@ record PageserverHistory(
         uploader.archive(base, history, end, sources);
     }
 
-    /** An older member may have joined since the request was accepted. The seal then waits for it to leave. */
+    /**
+     * An older member may have joined since the request was accepted. The seal then waits for it to leave. It ends when
+     * its timeline is deleted, which is how an operation that was cancelled stops its work.
+     */
     @Override
     public Sealed seal(SealRequest request) throws IOException {
         Optional<String> refusal = formats.whyNoSeals();
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }
-        snapshots.await(request);
-        return sealer.seal(reader.resolve(request, ClusterClock.now()));
+        Optional<Sealed> sealed = WatchedWork.run(() -> deletion.isDeleted(request.timeline(), pins), () -> {
+            snapshots.await(request);
+            return sealer.seal(reader.resolve(request, ClusterClock.now()));
+        });
+        if (sealed.isEmpty()) {
+            // The first deletion may have listed the timeline's objects before the seal stored its own.
+            deletion.delete(request.timeline());
+            throw new SealRefusedException("the new timeline was deleted while it was being made", false);
+        }
+        return sealed.get();
     }
 
     @Override

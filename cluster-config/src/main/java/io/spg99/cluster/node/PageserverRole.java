@@ -33,6 +33,7 @@ import io.spg99.storage.pageserver.PageServiceLocator;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.retention.Collector;
 import io.spg99.storage.safekeeper.LineageChunking;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.time.ClusterClock;
 import io.spg99.storage.time.SteadyClock;
 import io.spg99.storage.tls.TlsIdentity;
@@ -144,6 +145,7 @@ final class PageserverRole {
                         sealer,
                         collector,
                         deletion,
+                        new Pins(storage.objects()),
                         new CommitReader(objects),
                         worker,
                         formats,

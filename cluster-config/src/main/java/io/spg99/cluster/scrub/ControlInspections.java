@@ -15,6 +15,7 @@ import io.spg99.storage.pageserver.PageserverDirectory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -25,11 +26,16 @@ public final class ControlInspections {
 
     private static final IntegrityReport NOTHING_STORED = IntegrityReport.of(0, 0, List.of(), List.of());
 
+    private static final long CATALOG_LIMIT_MILLIS = 1000;
+
+    private final IntegrityRows requests;
     private final StoredDatabases journal;
     private final HistoryClient pageservers;
     private final boolean hasSystemDatabase;
 
-    private ControlInspections(StoredDatabases journal, HistoryClient pageservers, boolean hasSystemDatabase) {
+    private ControlInspections(
+            IntegrityRows requests, StoredDatabases journal, HistoryClient pageservers, boolean hasSystemDatabase) {
+        this.requests = requests;
         this.journal = journal;
         this.pageservers = pageservers;
         this.hasSystemDatabase = hasSystemDatabase;
@@ -49,7 +55,10 @@ public final class ControlInspections {
         HistoryClient pageservers = new HistoryClient(directory, system.scheduler());
         system.systemActorOf(pageservers.follow(), "scrubber-directory", Props.empty());
         ControlInspections inspections = new ControlInspections(
-                catalog.storedDatabases(SerializationExtension.get(system)), pageservers, hasSystemDatabase);
+                catalog.integrity(),
+                catalog.storedDatabases(SerializationExtension.get(system)),
+                pageservers,
+                hasSystemDatabase);
         Duration interval = system.settings().config().getDuration("spg99.scrub.interval");
         system.systemActorOf(
                 Scrubber.create(new Scrubber.Ports(catalog.integrity(), inspections::inspect, status, interval)),
@@ -60,12 +69,24 @@ public final class ControlInspections {
     private CompletionStage<IntegrityReport> inspect(TimelineOwner database, Mode mode) {
         if (database.equals(IntegrityRows.SYSTEM)) {
             return hasSystemDatabase
-                    ? pageservers.inspect(new Inspection(mode, database, List.of()))
+                    ? inspect(new Inspection(mode, database, List.of()))
                     : completedStage(NOTHING_STORED);
         }
         return journal.of(database.databaseId())
                 .thenCompose(stored -> stored.deleting() || stored.contents().isEmpty()
                         ? completedStage(NOTHING_STORED)
-                        : pageservers.inspect(new Inspection(mode, database, stored.contents())));
+                        : inspect(new Inspection(mode, database, stored.contents())));
+    }
+
+    /** A catalog that is slow or away must not make the Pageserver take the work for abandoned. */
+    private CompletionStage<IntegrityReport> inspect(Inspection inspection) {
+        return inspection.mode() == Mode.SCRUB
+                ? pageservers.inspect(inspection)
+                : pageservers.inspect(
+                        inspection,
+                        () -> requests.isRequested(inspection.owner(), inspection.mode())
+                                .toCompletableFuture()
+                                .completeOnTimeout(true, CATALOG_LIMIT_MILLIS, TimeUnit.MILLISECONDS)
+                                .exceptionally(failure -> true));
     }
 }

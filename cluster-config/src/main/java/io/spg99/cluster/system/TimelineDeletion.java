@@ -1,6 +1,7 @@
 package io.spg99.cluster.system;
 
 import io.spg99.storage.retention.Collector;
+import io.spg99.storage.snapshot.Pins;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
 import java.time.Clock;
@@ -43,6 +44,11 @@ public final class TimelineDeletion {
         } else {
             collector.delete(timeline);
         }
+    }
+
+    /** Returns true for at least an hour after {@link #delete}, also if that was deferred. */
+    public boolean isDeleted(TimelineId timeline, Pins pins) throws IOException {
+        return pins.isDeleted(timeline) || (system.recovery() > 0 && system.isDeletionDeferred(timeline));
     }
 
     /** Continues the unfinished deletions, and carries out the deferred ones when they are due. */

@@ -138,6 +138,15 @@ public final class IntegrityRows {
         }
     }
 
+    /** Returns false once the request was cancelled or replaced. */
+    public CompletionStage<Boolean> isRequested(TimelineOwner database, Mode mode) {
+        return sql.one(
+                "SELECT EXISTS (SELECT FROM catalog.operation WHERE state = 'running' AND database_id = ? AND kind = ?)",
+                row -> row.getBoolean(1),
+                database.databaseId(),
+                mode.word());
+    }
+
     public CompletionStage<IntegrityRow> of(TimelineOwner database) {
         return sql.transaction(connection -> find(connection, database));
     }

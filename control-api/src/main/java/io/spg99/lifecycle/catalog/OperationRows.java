@@ -80,10 +80,10 @@ public final class OperationRows {
 
     private static final String END_ORPHANS = """
             UPDATE catalog.operation SET progress = NULL, ended_at = now(), details = coalesce(upgrades -> id, details),
-                state = CASE WHEN id = ANY (succeeded) THEN 'succeeded' ELSE 'failed' END,
+                state = CASE WHEN id = ANY (succeeded) THEN 'succeeded' WHEN id = ANY (cancelled) THEN 'cancelled' ELSE 'failed' END,
                 losses = CASE WHEN id = ANY (succeeded) THEN losses ELSE '[]' END,
                 error = CASE WHEN id <> ALL (succeeded) THEN coalesce(errors ->> id, 'the node that ran the operation was lost') END
-            FROM (SELECT ?::text[] AS succeeded, ?::jsonb AS errors, ?::jsonb AS upgrades) journal
+            FROM (SELECT ?::text[] AS succeeded, ?::jsonb AS errors, ?::jsonb AS upgrades, ?::text[] AS cancelled) journal
             WHERE database_id = ? AND state = 'running' AND sequence <= ? AND id <> ALL (?::text[])""";
 
     private static final String FORGET = """
@@ -131,6 +131,7 @@ public final class OperationRows {
                     ended.succeeded(),
                     Json.write(ended.errors()),
                     Json.write(ended.upgrades()),
+                    ended.cancelled(),
                     databaseId,
                     sequence,
                     report.changed().stream().map(LongOperation::id).toList());
@@ -195,6 +196,16 @@ public final class OperationRows {
                 operation.error(),
                 operation.endedAt(),
                 operation.id());
+    }
+
+    /**
+     * Cancels an operation whose runner watches its record. It does nothing if that has ended, or if it is a table
+     * restore that has begun to commit.
+     */
+    public CompletionStage<Done> cancel(String id, String reason) {
+        String cancel = "UPDATE catalog.operation SET state = 'cancelled', progress = NULL, error = ?, ended_at = now()"
+                + " WHERE id = ? AND state = 'running' AND progress IS DISTINCT FROM ?";
+        return sql.update(cancel, reason, id, TableRestoreRows.COMMITTING);
     }
 
     /** Ends the drain or the recovery of a group that has no database left. */

@@ -15,7 +15,10 @@ public final class TableRestoreRows {
     static final String SILENT =
             "the node that ran the restore no longer reports: if the new table exists, it is complete";
 
-    /** A late heartbeat must not replace the outcome. */
+    /** The progress of a restore that can no longer be cancelled. */
+    static final String COMMITTING = "committing the new table";
+
+    /** A late heartbeat must not replace the outcome, nor the note that the commit has begun. */
     private static final String WRITE = """
             INSERT INTO catalog.operation AS known (id, kind, state, tenant_id, tenant, database_id, database, target,
                 progress, error, details, heard_at, ended_at)
@@ -25,15 +28,17 @@ public final class TableRestoreRows {
             FROM (SELECT ?::jsonb AS details, ?::text AS outcome) reported,
                  catalog.database d JOIN catalog.tenant t ON t.id = d.tenant_id
             WHERE d.id = ?
-            ON CONFLICT (id) DO UPDATE SET state = excluded.state, progress = excluded.progress, error = excluded.error,
+            ON CONFLICT (id) DO UPDATE SET state = excluded.state, error = excluded.error,
+                progress = CASE excluded.state WHEN 'running' THEN known.progress END,
                 details = excluded.details, heard_at = now(), ended_at = excluded.ended_at
             WHERE known.state = 'running'""";
 
     /** The control nodes of earlier releases write {@code table_restore}. No node could write while the catalog was down. */
     private static final String READ = """
-            SELECT details, greatest(heard_at, pg_postmaster_start_time()) < now() - ? * interval '1 second'
-            FROM (SELECT id, database_id, details, heard_at FROM catalog.operation WHERE kind = 'table_restore'
-                  UNION ALL SELECT id, database_id, view, updated_at FROM catalog.table_restore) known
+            SELECT details, greatest(heard_at, pg_postmaster_start_time()) < now() - ? * interval '1 second', cancellation
+            FROM (SELECT id, database_id, details, heard_at, CASE state WHEN 'cancelled' THEN error END AS cancellation
+                  FROM catalog.operation WHERE kind = 'table_restore'
+                  UNION ALL SELECT id, database_id, view, updated_at, NULL FROM catalog.table_restore) known
             WHERE id = ? AND database_id = ?""";
 
     private final Sql sql;
@@ -49,6 +54,12 @@ public final class TableRestoreRows {
         return sql.update(WRITE, Json.write(restore), outcome.word(), databaseId);
     }
 
+    /** Returns false if the restore was cancelled. Otherwise nobody can cancel it any more. */
+    public CompletionStage<Boolean> beginCommit(String id) {
+        String mark = "UPDATE catalog.operation SET progress = ? WHERE id = ? AND state = 'running'";
+        return sql.transaction(connection -> Queries.update(connection, mark, COMMITTING, id) > 0);
+    }
+
     /** @param silence a running restore counts as interrupted if it was not written for this long */
     public CompletionStage<Optional<TableRestore>> find(String databaseId, String id, Duration silence) {
         return sql.first(READ, TableRestoreRows::read, silence.toSeconds(), id, databaseId);
@@ -56,6 +67,10 @@ public final class TableRestoreRows {
 
     private static TableRestore read(ResultSet row) throws SQLException {
         TableRestore stored = Json.read(row.getString(1), TableRestore.class);
+        String cancellation = row.getString(3);
+        if (cancellation != null) {
+            return stored.ended(TableRestore.FAILED, cancellation);
+        }
         return stored.state().equals(TableRestore.RUNNING) && row.getBoolean(2)
                 ? stored.ended(TableRestore.INTERRUPTED, SILENT)
                 : stored;

@@ -36,8 +36,13 @@ record MoveOutcomes(Catalog catalog) {
                     case FAILED ->
                         new DatabaseReply.Conflict(
                                 move.flatMap(LongOperation::error).orElse("the move has failed"));
-                    // Only the deletion of the database cancels a move, and that empties the group too.
-                    case SUCCEEDED, CANCELLED -> reply;
+                    case SUCCEEDED -> reply;
+                    // The deletion of the database empties the group too.
+                    case CANCELLED ->
+                        move.flatMap(LongOperation::error)
+                                .filter(error -> !error.equals(LongOperation.DELETED))
+                                .<DatabaseReply>map(DatabaseReply.Conflict::new)
+                                .orElse(reply);
                 });
     }
 

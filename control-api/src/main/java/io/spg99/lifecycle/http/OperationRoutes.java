@@ -9,11 +9,13 @@ import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.LongOperation;
 import io.spg99.lifecycle.model.LongOperation.Kind;
 import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.operation.Refused;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 
-/** Shows the records of long operations. */
+/** Shows the records of long operations, and cancels them. */
 final class OperationRoutes {
 
     /** The field in which an answer names the operation that its request has begun. */
@@ -24,16 +26,19 @@ final class OperationRoutes {
 
     private final Catalog catalog;
     private final DrainRecords drains;
+    private final CancelRequests cancellations;
 
     OperationRoutes(ApiServices services) {
         this.catalog = services.catalog();
         this.drains = new DrainRecords(services);
+        this.cancellations = new CancelRequests(services, drains);
     }
 
     List<Route> routes() {
         return List.of(
                 Route.get("/v2/operations", this::list).query("database", "state", "kind", "limit", "offset"),
-                Route.get("/v2/operations/{operation}", this::show).forBranchKeys());
+                Route.get("/v2/operations/{operation}", this::show).forBranchKeys(),
+                Route.post("/v2/operations/{operation}/cancel", this::cancel).forBranchKeys());
     }
 
     private CompletionStage<HttpResponse> list(ApiRequest request) {
@@ -51,11 +56,25 @@ final class OperationRoutes {
     }
 
     private CompletionStage<HttpResponse> show(ApiRequest request) {
+        return find(request).thenApply(row -> Responses.ok(json(request.key(), row.operation())));
+    }
+
+    private CompletionStage<HttpResponse> cancel(ApiRequest request) {
+        if (Stream.of(Permission.values()).noneMatch(request.key()::may)) {
+            throw Refused.of(
+                    Refused.Kind.FORBIDDEN, "this API key may only read: use one that could begin the operation");
+        }
+        return find(request)
+                .thenCompose(row -> cancellations
+                        .cancel(request.asCaller(), row)
+                        .thenApply(cancelled -> Responses.ok(json(request.key(), cancelled))));
+    }
+
+    private CompletionStage<OperationRows.Row> find(ApiRequest request) {
         return drains.refresh()
                 .thenCompose(done -> catalog.operations().find(request.path("operation")))
                 .thenApply(row ->
-                        row.filter(found -> found.isVisibleTo(request.key())).orElseThrow(OperationRoutes::notFound))
-                .thenApply(row -> Responses.ok(json(request.key(), row.operation())));
+                        row.filter(found -> found.isVisibleTo(request.key())).orElseThrow(OperationRoutes::notFound));
     }
 
     /** The error of a table restore can quote rows, so it needs the rights of a table restore. */

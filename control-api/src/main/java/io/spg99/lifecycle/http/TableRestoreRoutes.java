@@ -45,8 +45,10 @@ final class TableRestoreRoutes {
     private static final String AT = "at";
     private static final String AS = "as";
     private static final String ALLOW_PUBLISHED = "allow_published";
+    private static final String CANCELLED = "the table restore was cancelled";
     private static final int LIMIT_HOURS = 24;
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
+    private static final Duration LOOK = Duration.ofSeconds(2);
     private static final Duration SILENCE = Duration.ofMinutes(1);
 
     private final ApiServices services;
@@ -97,19 +99,42 @@ final class TableRestoreRoutes {
         TemporaryBranches.Branch branch = jobs.branches().plan(found.row(), source, TABLE);
         TableRestore begun = TableRestore.begun(services.secrets().id(), copy.table(), branch.name());
         return rows.write(found.id(), begun).thenApply(stored -> {
-            CompletableFuture<TableRestore> outcome = jobs.start(request.address(), found.tenant(), tunnel -> {
-                        try (branch) {
-                            branch.create();
-                            return TableCopy.run(
-                                    tunnel, branch.name(), presentName(found), copy, () -> requireSameMask(found));
-                        }
-                    })
-                    .orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
+            CompletableFuture<TableRestore.Result> job = jobs.start(request.address(), found.tenant(), tunnel -> {
+                try (branch) {
+                    branch.create();
+                    return TableCopy.run(
+                            tunnel,
+                            branch.name(),
+                            presentName(found),
+                            copy,
+                            () -> requireSameMask(found),
+                            () -> beginCommit(begun));
+                }
+            });
+            CompletableFuture<TableRestore> outcome = job.orTimeout(LIMIT_HOURS, TimeUnit.HOURS)
                     .thenApply(begun::completed)
                     .exceptionally(failure -> failed(begun, Refused.cause(failure)));
             report(found.id(), begun, outcome);
+            endIfCancelled(found.id(), begun, job);
             return begun;
         });
+    }
+
+    /** Any control node can cancel the restore, by a change of its record. */
+    private void endIfCancelled(String databaseId, TableRestore begun, CompletableFuture<?> job) {
+        Runnable look = () -> {
+            CompletionStage<Void> unused = rows.find(databaseId, begun.id(), SILENCE)
+                    .thenAccept(now -> now.filter(stored -> stored.state().equals(TableRestore.FAILED))
+                            .ifPresent(cancelled -> job.completeExceptionally(new JobFailure(CANCELLED))));
+        };
+        Cancellable looks = system.scheduler().scheduleWithFixedDelay(LOOK, LOOK, look, system.executionContext());
+        CompletionStage<?> unused = job.whenComplete((result, failure) -> looks.cancel());
+    }
+
+    private void beginCommit(TableRestore begun) {
+        if (!rows.beginCommit(begun.id()).toCompletableFuture().join()) {
+            throw new JobFailure(CANCELLED);
+        }
     }
 
     /** While the job waited, its database may have been deleted, and another one may have taken the name. */

@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -144,9 +146,11 @@ public final class Scrubber {
                                 report,
                                 report.damaged() > 0 ? shorter(AFTER_DAMAGE, ports.interval()) : ports.interval()))
                 .thenApply(done -> true)
-                .exceptionallyCompose(failure -> ports.rows()
-                        .fail(claim, reason(failure), shorter(AFTER_FAILURE, ports.interval()))
-                        .thenApply(done -> false));
+                .exceptionallyCompose(failure -> failure.getCause() instanceof CancellationException
+                        ? CompletableFuture.completedStage(true)
+                        : ports.rows()
+                                .fail(claim, reason(failure), shorter(AFTER_FAILURE, ports.interval()))
+                                .thenApply(done -> false));
         context.pipeToSelf(
                 stored,
                 (completed, failure) ->

@@ -60,17 +60,28 @@ public final class TableCopy {
         return run(tunnel, branch, database, request, () -> {});
     }
 
-    /** @param begun runs once the transaction has begun, and may refuse the copy with an exception */
     public static TableRestore.Result run(
             GatewayTunnel tunnel, String branch, String database, Request request, Runnable begun) throws SQLException {
+        return run(tunnel, branch, database, request, begun, () -> {});
+    }
+
+    /**
+     * @param begun runs once the transaction has begun, and may refuse the copy with an exception
+     * @param complete does the same just before the commit
+     */
+    public static TableRestore.Result run(
+            GatewayTunnel tunnel, String branch, String database, Request request, Runnable begun, Runnable complete)
+            throws SQLException {
         try (OwnerSession source = OwnerSession.open(tunnel, branch);
                 OwnerSession target = OwnerSession.open(tunnel, database)) {
             source.takeAllRights();
-            return new TableCopy(source, target, request).restore(tunnel, branch, request.allowPublished(), begun);
+            return new TableCopy(source, target, request)
+                    .restore(tunnel, branch, request.allowPublished(), begun, complete);
         }
     }
 
-    private TableRestore.Result restore(GatewayTunnel tunnel, String branch, boolean allowPublished, Runnable begun)
+    private TableRestore.Result restore(
+            GatewayTunnel tunnel, String branch, boolean allowPublished, Runnable begun, Runnable complete)
             throws SQLException {
         String shown = copy.shown(target);
         target.execute("BEGIN");
@@ -86,6 +97,7 @@ public final class TableCopy {
         new TableParts(source, target, copy, omissions).copyFrom(old);
         target.execute("ANALYZE " + copy.sql());
         restrictAccess();
+        complete.run();
         commit(shown);
         return new TableRestore.Result(shown, rows, omissions.list());
     }

@@ -1,10 +1,14 @@
 package io.spg99.lifecycle.http;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.spg99.lifecycle.catalog.IntegrityRows;
 import io.spg99.lifecycle.catalog.Secrets;
+import io.spg99.lifecycle.catalog.TableRestore;
+import io.spg99.lifecycle.catalog.TableRestoreRows;
 import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.LongOperation;
@@ -22,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
@@ -167,6 +172,67 @@ class OperationsTest {
         API.post("/v2/nodes/db1/undrain", "");
 
         assertEquals("cancelled the node was undrained []", outcome(drain));
+    }
+
+    private static TestApi.Answer cancel(TestApi caller, String id) {
+        return caller.post("/v2/operations/" + id + "/cancel", "");
+    }
+
+    @Test
+    void aCancellationNeedsTheRightsOfItsOperation_andIsInTheAuditLogOfItsTenant() {
+        DatabaseSpec shop = create("stop", "");
+        report(shop, 5, Optional.empty(), restore(shop, "d1"), restore(shop, "d2"));
+        String verification = API.post(path(shop) + "/verify", "").text("operation_id");
+        TestApi scaler = API.with(
+                API.post("/v2/keys", "{\"name\":\"scaler\",\"tenant\":\"stop\",\"permissions\":[\"can_scale\"]}")
+                        .text("secret"));
+        report(
+                shop,
+                9,
+                Optional.of(new OperationReport.Ended(
+                        Set.of("d1"), Map.of("d2", "it was cancelled"), Map.of(), Set.of("d2"))));
+        IntegrityRows rows = SERVICES.catalog().integrity();
+        IntegrityRows.Claim claim = await(rows.claimRequested()).orElseThrow();
+        assertTrue(await(rows.isRequested(claim.database(), claim.mode())));
+
+        assertEquals(403, cancel(scaler, "d2").status());
+        assertEquals(200, cancel(API, "d2").status());
+        assertEquals(
+                "it is too late to cancel: the operation has succeeded already",
+                cancel(API, "d1").text("message"));
+        assertEquals("cancelled", cancel(scaler, verification).text("state"));
+
+        assertFalse(await(rows.isRequested(claim.database(), claim.mode())));
+        Awaitility.await("the audit log")
+                .until(() -> API.get("/v2/audit?tenant=stop").body().contains(verification));
+    }
+
+    @Test
+    void aCancelledDrainIsUndrained_andAnImportNamesItsOwnWay() {
+        String drain = API.post("/v2/nodes/db1/drain", "").text("operation_id");
+        DatabaseSpec shop = create("imported", ",\"import\":{\"source\":\"old:5432/shop\"}");
+
+        assertEquals("the node was undrained", cancel(API, drain).text("error"));
+        assertTrue(cancel(API, newest(shop).path("id").asText())
+                .text("message")
+                .contains("'spg99 db delete imported/shop'"));
+    }
+
+    @Test
+    void aTableRestoreEitherCommitsOrIsCancelled() {
+        DatabaseSpec shop = create("tables", "");
+        TableRestoreRows rows = SERVICES.catalog().tableRestores();
+        TableRestore late = TableRestore.begun("e2", "sale", "branch");
+        await(rows.write(shop.databaseId(), TableRestore.begun("e1", "sale", "branch")));
+        await(rows.write(shop.databaseId(), late));
+        assertTrue(await(rows.beginCommit("e2")));
+        await(rows.write(shop.databaseId(), late));
+
+        assertEquals(200, cancel(API, "e1").status());
+        assertEquals(409, cancel(API, "e2").status());
+
+        assertFalse(await(rows.beginCommit("e1")));
+        assertEquals("failed", API.get(path(shop) + "/table-restores/e1").text("state"));
     }
 
     @Test

@@ -212,6 +212,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record ChangeGroup(GroupMove move, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {}
 
+    /** See {@link Histories#cancel}. */
+    public record Cancel(String operationId, ActorRef<DatabaseReply> replyTo)
+            implements LifecycleRequest, LifecycleMessage {}
+
     /** A Gateway's lease command, which the actor passes on to the pools. */
     public record FromGateway(
             @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")

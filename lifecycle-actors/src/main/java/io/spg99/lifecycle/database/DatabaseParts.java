@@ -13,6 +13,7 @@ import io.spg99.lifecycle.database.history.Expiry;
 import io.spg99.lifecycle.database.history.FreshCheckpoints;
 import io.spg99.lifecycle.database.history.HistoryEventHandler;
 import io.spg99.lifecycle.database.history.HistoryQuestions;
+import io.spg99.lifecycle.database.history.OperationCancellation;
 import io.spg99.lifecycle.database.history.Restoration;
 import io.spg99.lifecycle.database.history.TimelineSwitch;
 import io.spg99.lifecycle.database.job.JobScheduler;
@@ -81,6 +82,7 @@ final class DatabaseParts {
     final HistoryQuestions questions;
     final FreshCheckpoints checkpoints;
     final HistoryEventHandler historyEvents;
+    final OperationCancellation cancellation;
 
     /** Makes the parts in the order of their dependencies. Only the pools refer to a later part, {@link Boot}. */
     DatabaseParts(
@@ -153,6 +155,7 @@ final class DatabaseParts {
         checkpoints = new FreshCheckpoints(actor, computes, storage);
         historyEvents = new HistoryEventHandler(
                 actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, deletions, disposal));
+        cancellation = new OperationCancellation(actor, status, restoration, historyEvents, creation, removal);
         waking = new Waking(
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);
         reconfiguration = new Reconfiguration(actor, computes, pools, handoff, status);

@@ -422,8 +422,11 @@ public sealed interface DatabaseState extends LifecycleMessage {
                     .measured(event.measures(), Optional.empty());
         }
 
-        private Existing restoreFailed(String reason) {
-            return with(timelines().restoreFailed(reason)).with(draft -> draft.lastError = Optional.of(reason));
+        private Existing restoreFailed(RestoreFailed event) {
+            Timelines next = timelines().restoreFailed(event);
+            return next.failed().filter(failure -> !failure.current()).isPresent()
+                    ? with(next)
+                    : with(next).with(draft -> draft.lastError = Optional.of(event.reason()));
         }
 
         private Existing replaced(TimelineReplaced event) {
@@ -592,7 +595,7 @@ public sealed interface DatabaseState extends LifecycleMessage {
             case TimelineMeasured e -> database.measured(e.measures(), e.lastUsed());
             case TimelineBegun e -> database.begun(e);
             case RestoreStarted e -> database.with(database.timelines().restoring(e));
-            case RestoreFailed e -> database.restoreFailed(e.reason());
+            case RestoreFailed e -> database.restoreFailed(e);
             case TimelineReplaced e -> database.replaced(e);
             case FormerTimelineDeleted e -> database.with(database.timelines().without(e.timelineId()));
             case RestorePointSet e -> database.with(database.timelines().withPoint(e.point()));

@@ -47,4 +47,12 @@ public interface Histories {
     default CompletionStage<HistoryReply> points(String databaseId, PointRequest request) {
         return CompletableFuture.completedStage(new HistoryReply.Conflict("this platform keeps no restore points"));
     }
+
+    /**
+     * Cancels a long operation of the database's actor. One that runs and cannot be cancelled is a conflict. Otherwise
+     * the operation has ended, and its record says how. Only a node of format 12 knows this request.
+     */
+    default CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
+        return CompletableFuture.completedStage(new DatabaseReply.Conflict("this platform cannot cancel operations"));
+    }
 }

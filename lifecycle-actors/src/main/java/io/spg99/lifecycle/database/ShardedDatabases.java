@@ -283,6 +283,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
         return ask(databaseId, replyTo -> new Database.ChangeGroup(move, replyTo), createTimeout);
     }
 
+    @Override
+    public CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
+        return askRepeatable(databaseId, replyTo -> new Database.Cancel(operationId, replyTo), askTimeout);
+    }
+
     /** Sends a request that has the same effect if the database gets it twice. */
     private CompletionStage<DatabaseReply> askRepeatable(
             String databaseId, Function<ActorRef<DatabaseReply>, Database.Command> command, Duration timeout) {

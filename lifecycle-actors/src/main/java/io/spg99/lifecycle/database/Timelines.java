@@ -3,6 +3,7 @@ package io.spg99.lifecycle.database;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
@@ -35,7 +36,7 @@ import java.util.stream.Stream;
  * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
  * @param points the restore points, in the order of their creation
  * @param maskedFrom where the last reset begins that has added or changed the script which the parent requires
- * @param failed the last restore or move if it has failed, until another one begins
+ * @param failed the last restore or move if it has failed or was cancelled, until another one begins
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Timelines(
@@ -71,7 +72,20 @@ public record Timelines(
             StoredBase base, Instant since, Instant until, Lsn end, long storedBytes, Replacement replacement) {}
 
     /** @param current the database has not gone to sleep since, so {@code last_error} shows the reason */
-    public record Failure(String timelineId, String reason, boolean current) {}
+    public record Failure(
+            String timelineId,
+            String reason,
+            boolean current,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cancelled) {
+
+        public Failure(String timelineId, String reason, boolean current) {
+            this(timelineId, reason, current, false);
+        }
+
+        Failure outdated() {
+            return new Failure(timelineId, reason, false, cancelled);
+        }
+    }
 
     public Timelines {
         former = List.copyOf(former);
@@ -151,17 +165,16 @@ public record Timelines(
         return withRestore(Optional.of(restore), abandoned, Optional.empty());
     }
 
-    Timelines restoreFailed(String reason) {
+    Timelines restoreFailed(RestoreFailed event) {
         Optional<String> timeline = restoring.map(RestoreStarted::timelineId);
         return withRestore(
                 Optional.empty(),
                 Stream.concat(abandoned.stream(), timeline.stream()).toList(),
-                timeline.map(id -> new Failure(id, reason, true)));
+                timeline.map(id -> new Failure(id, event.reason(), !event.cancelled(), event.cancelled())));
     }
 
     Timelines asleep() {
-        return withRestore(
-                restoring, abandoned, failed.map(last -> new Failure(last.timelineId(), last.reason(), false)));
+        return withRestore(restoring, abandoned, failed.map(Failure::outdated));
     }
 
     private Timelines withRestore(Optional<RestoreStarted> running, List<String> toDelete, Optional<Failure> last) {

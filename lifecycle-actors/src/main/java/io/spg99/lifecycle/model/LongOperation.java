@@ -36,6 +36,9 @@ public record LongOperation(
         Optional<Instant> endedAt,
         @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Upgraded> upgrade) {
 
+    /** The error of an operation that the deletion of its database has cancelled. */
+    public static final String DELETED = "the database was deleted";
+
     /** The words are stored and are part of the API: do not rename them. */
     public enum Kind {
         BRANCH,

@@ -21,12 +21,18 @@ public record OperationReport(List<LongOperation> changed, Optional<Ended> after
      * @param errors by the operation's ID, as far as they are known
      * @param upgrades the same for the results of upgrades
      */
-    public record Ended(Set<String> succeeded, Map<String, String> errors, Map<String, Upgraded> upgrades) {
+    public record Ended(
+            Set<String> succeeded, Map<String, String> errors, Map<String, Upgraded> upgrades, Set<String> cancelled) {
 
         public Ended {
             succeeded = Set.copyOf(succeeded);
             errors = Map.copyOf(errors);
             upgrades = Map.copyOf(upgrades);
+            cancelled = Set.copyOf(cancelled);
+        }
+
+        public Ended(Set<String> succeeded, Map<String, String> errors, Map<String, Upgraded> upgrades) {
+            this(succeeded, errors, upgrades, Set.of());
         }
 
         public Ended(Set<String> succeeded, Map<String, String> errors) {

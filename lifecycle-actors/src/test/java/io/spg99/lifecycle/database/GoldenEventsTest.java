@@ -161,6 +161,11 @@ class GoldenEventsTest {
     }
 
     @Test
+    void aCancellationIsRead() throws Exception {
+        check(new RestoreFailed("it was cancelled", Samples.AT, true), ".cancelled");
+    }
+
+    @Test
     void theSettingsOfReadersAreRead() throws Exception {
         check(new TunablesChanged(Samples.TUNABLES.with(new Readers(true, 2)), Samples.AT), ".readers");
     }

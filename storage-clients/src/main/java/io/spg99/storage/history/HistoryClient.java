@@ -14,9 +14,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -49,6 +51,9 @@ public final class HistoryClient implements TimelineHistories {
 
     /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
     private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
+
+    private static final Supplier<CompletionStage<Boolean>> ALWAYS_WANTED =
+            () -> CompletableFuture.completedStage(true);
 
     private final PageserverDirectory pageservers;
     private final Scheduler scheduler;
@@ -129,10 +134,20 @@ public final class HistoryClient implements TimelineHistories {
 
     /** Verifies or repairs a database, which can take hours. */
     public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
+        return inspect(inspection, ALWAYS_WANTED);
+    }
+
+    /** @param isWanted is asked regularly. Once it says no, the work ends with a {@link CancellationException} */
+    public CompletionStage<IntegrityReport> inspect(
+            Inspection inspection, Supplier<CompletionStage<Boolean>> isWanted) {
         TimelineId timeline = inspection.timelines().isEmpty()
                 ? ANY_TIMELINE
                 : inspection.timelines().getFirst().id();
-        return ask(timeline, HistoryAnswer.Inspected.class, replyTo -> new HistoryCommand.Inspect(inspection, replyTo))
+        return ask(
+                        timeline,
+                        HistoryAnswer.Inspected.class,
+                        replyTo -> new HistoryCommand.Inspect(inspection, replyTo),
+                        isWanted)
                 .thenApply(HistoryAnswer.Inspected::report)
                 .exceptionallyCompose(failure -> CompletableFuture.failedStage(withUpgradeHint(failure)));
     }
@@ -146,6 +161,14 @@ public final class HistoryClient implements TimelineHistories {
 
     private <T> CompletionStage<T> ask(
             TimelineId timeline, Class<T> expected, Function<ActorRef<HistoryAnswer>, HistoryCommand> command) {
+        return ask(timeline, expected, command, ALWAYS_WANTED);
+    }
+
+    private <T> CompletionStage<T> ask(
+            TimelineId timeline,
+            Class<T> expected,
+            Function<ActorRef<HistoryAnswer>, HistoryCommand> command,
+            Supplier<CompletionStage<Boolean>> isWanted) {
         Optional<ActorRef<HistoryCommand>> service = serviceOf(timeline);
         if (service.isEmpty()) {
             return CompletableFuture.failedStage(new IOException("no Pageserver of this version can be reached"));
@@ -160,7 +183,10 @@ public final class HistoryClient implements TimelineHistories {
                                 .orElseGet(() -> new IOException(failed.reason())));
                     }
                     return answer instanceof HistoryAnswer.Working
-                            ? ask(timeline, expected, command)
+                            ? isWanted.get()
+                                    .thenCompose(wanted -> wanted
+                                            ? ask(timeline, expected, command, isWanted)
+                                            : CompletableFuture.failedStage(new CancellationException()))
                             : CompletableFuture.completedStage(expected.cast(answer));
                 });
     }

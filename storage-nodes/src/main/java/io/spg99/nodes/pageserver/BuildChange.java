@@ -10,6 +10,7 @@ import io.spg99.storage.agent.Statements;
 import io.spg99.storage.agent.TenantDatabase;
 import io.spg99.storage.history.SealRefusedException;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -150,6 +151,9 @@ record BuildChange(Connection tenant, String build) {
         try {
             execute(tenant, sql);
         } catch (SQLException e) {
+            if (e.getCause() instanceof SocketTimeoutException late) {
+                throw new SQLException(sql + ": " + late.getMessage(), e.getSQLState(), e);
+            }
             throw StatementError.withoutValues(e, sql);
         }
     }

@@ -57,6 +57,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private static final int MOST_WAITING = 100_000;
     private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
 
+    /** A sender repeats its request after each answer, so one that is silent for this long has cancelled it or is gone. */
+    private static final Duration ABANDONED_AFTER = HistoryClient.ANSWER_TIME.multipliedBy(5);
+
     private final HistoryWork work;
     private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
     private final ThreadPoolExecutor sealers = threads("seal", SEALERS);
@@ -74,6 +77,9 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     /** By a key that a repeated request has too. A worker's thread removes its entry. */
     private final Map<String, CompletableFuture<HistoryAnswer>> running = new ConcurrentHashMap<>();
+
+    /** For the keys of verifications and repairs, the {@link System#nanoTime} of the last request. */
+    private final Map<String, Long> lastAsked = new ConcurrentHashMap<>();
 
     public static Behavior<HistoryCommand> create(HistoryWork work) {
         return Behaviors.setup(context -> new HistoryService(context, work));
@@ -141,10 +147,22 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
-        return run(
-                key(inspection.mode(), inspection.owner().databaseId()),
-                inspection.mode() == Inspection.Mode.SCRUB ? scrubber : inspectors,
-                () -> new HistoryAnswer.Inspected(work.inspect(inspection)));
+        String key = key(inspection.mode(), inspection.owner().databaseId());
+        lastAsked.put(key, System.nanoTime());
+        return run(key, inspection.mode() == Inspection.Mode.SCRUB ? scrubber : inspectors, () -> {
+            try {
+                return WatchedWork.<HistoryAnswer>run(
+                                () -> isAbandoned(key), () -> new HistoryAnswer.Inspected(work.inspect(inspection)))
+                        .orElseGet(() -> new HistoryAnswer.Failed("nobody has waited for the verification"));
+            } finally {
+                lastAsked.remove(key);
+            }
+        });
+    }
+
+    private boolean isAbandoned(String key) {
+        Long asked = lastAsked.get(key);
+        return asked != null && System.nanoTime() - asked > ABANDONED_AFTER.toNanos();
     }
 
     private static String key(Object... parts) {

@@ -1,6 +1,7 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.nodes.pageserver.prepare.Preparer;
+import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
 import io.spg99.storage.history.Sealed;
 import io.spg99.storage.object.ObjectStore;
@@ -17,13 +18,17 @@ import io.spg99.storage.snapshot.SnapshotStore;
 import io.spg99.storage.thread.Blocking;
 import io.spg99.storage.wal.TimelineId;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -102,11 +107,24 @@ public final class Sealer {
             try {
                 return attempt(request, reads);
             } catch (IOException e) {
+                if (isFinalAfterTimeout(request) && hasRunOutOfTime(e)) {
+                    throw new SealRefusedException("a step has run out of time: " + e.getMessage(), false);
+                }
                 if (Thread.currentThread().isInterrupted() || !reads.markAll()) {
                     throw e;
                 }
             }
         }
+    }
+
+    /** A move keeps its database closed, and the functions of an index would take as long again in a branch. */
+    private static boolean isFinalAfterTimeout(SealRequest request) {
+        return request.build().isPresent() || request.contents() == SealRequest.Contents.MOVED;
+    }
+
+    private static boolean hasRunOutOfTime(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> cause instanceof TimeoutException || cause instanceof SocketTimeoutException);
     }
 
     private Sealed attempt(SealRequest request, ObjectStore layers) throws IOException {

@@ -40,6 +40,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -339,6 +340,21 @@ class MajorUpgradeTest {
                 "schema binary_upgrade",
                 "public.syncs uses pg_stat_wal.wal_sync");
         assertRefused(upgrade(source, withPrepared, build), "prepared transactions", "open");
+    }
+
+    @Test
+    void aStepThatRunsOutOfTimeIsNotRepeated() throws IOException {
+        Sealer hurried = timelines.sealer(
+                timelines.binaries,
+                timelines.objects,
+                PageserverSettings.defaults().withRedoDeadline(Duration.ofNanos(1)));
+
+        String message = String.valueOf(assertThrows(
+                        SealRefusedException.class,
+                        () -> hurried.seal(upgrade(source, upgradable, PostgresBuilds.BUNDLED)))
+                .getMessage());
+
+        assertTrue(message.contains("has run out of time"), message);
     }
 
     @Test

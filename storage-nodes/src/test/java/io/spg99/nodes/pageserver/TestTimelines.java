@@ -241,6 +241,10 @@ final class TestTimelines implements AutoCloseable {
     }
 
     Sealer sealer(PostgresBinaries postgres, ObjectStore store) throws IOException {
+        return sealer(postgres, store, PageserverSettings.defaults());
+    }
+
+    Sealer sealer(PostgresBinaries postgres, ObjectStore store, PageserverSettings settings) throws IOException {
         return Sealer.open(
                 postgres,
                 user,
@@ -248,7 +252,7 @@ final class TestTimelines implements AutoCloseable {
                 store,
                 ReadThroughLibrary.install(root.resolve("native")),
                 root.resolve("seals"),
-                PageserverSettings.defaults(),
+                settings,
                 Clock.systemUTC());
     }
 

@@ -201,7 +201,15 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record RestoreStarted(String timelineId, Copy from, Instant at) implements DatabaseEvent {}
 
     /** The database keeps its timeline. The new one is deleted afterwards. */
-    record RestoreFailed(String reason, Instant at) implements DatabaseEvent {}
+    record RestoreFailed(
+            String reason,
+            Instant at,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cancelled) implements DatabaseEvent {
+
+        public RestoreFailed(String reason, Instant at) {
+            this(reason, at, false);
+        }
+    }
 
     /**
      * The database continues on a sealed timeline, which no Safekeeper has yet. No writer can add to the former one.

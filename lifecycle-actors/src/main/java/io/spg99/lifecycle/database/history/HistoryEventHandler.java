@@ -41,6 +41,10 @@ public final class HistoryEventHandler {
         actor.tellSelf(new InternalMessage.FromHistory(HistoryEvent.Proceed.INSTANCE));
     }
 
+    RestorePoints points() {
+        return points;
+    }
+
     public Step.Go onPoints(Existing database, Database.Points command) {
         return points.onRequest(database, command.request(), command.replyTo());
     }

@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.database.history;
 
 import io.spg99.compute.image.ImageKeys;
+import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.Database;
 import io.spg99.lifecycle.database.DatabaseReply;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
@@ -44,6 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -102,7 +104,7 @@ public final class Restoration {
 
     private int failures;
 
-    /** A move has ended a writer, so the database wakes again afterwards, also without a client. */
+    /** A writer was ended, so the database wakes again also without a client, unless a restore has succeeded. */
     private boolean wakesAfterwards;
 
     /** The extensions that the request has named. It is empty unless this incarnation of the actor has accepted it. */
@@ -434,6 +436,7 @@ public final class Restoration {
 
     /** @param drain the time in which running transactions may finish */
     private Step.Go endWriter(Existing database, Duration drain) {
+        wakesAfterwards |= database.lifecycle() == Lifecycle.READY;
         if (!stage.isFrozen()
                 && stopping.canDrain(database)
                 && !database.scaleState().hasCandidate()) {
@@ -458,6 +461,7 @@ public final class Restoration {
 
     private Step.Go replace(Existing database, Sealed sealed, Replacement replacement, Lsn formerEnd) {
         noteLosses(database);
+        boolean moves = running(database).filter(Moves::isMove).isPresent();
         return timelineSwitch
                 .replace(
                         database,
@@ -467,6 +471,7 @@ public final class Restoration {
                         action(database).stopsJobs())
                 .andThen(state -> {
                     end(Trigger.REPLACED);
+                    wakesAfterwards &= moves;
                     wakeAgain();
                 });
     }
@@ -485,7 +490,7 @@ public final class Restoration {
         actor.timers().cancel(Timer.RESTORE_DEADLINE);
     }
 
-    // ---- a restore that fails -----------------------------------------------------------------------------------
+    // ---- a restore that fails or is cancelled -------------------------------------------------------------------
 
     Step.Go onDeadline(Existing database) {
         if (!(stage.isSwitching() || stage.isQuiescing()) || TimelineFacts.needsRecovery(database, actor.services())) {
@@ -501,25 +506,49 @@ public final class Restoration {
                 database, "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause);
     }
 
-    /**
-     * {@link Expiry} deletes the new timeline, and only after this event. Another incarnation of the actor may have
-     * completed the restore meanwhile, and the journal then refuses the event.
-     */
     private Step.Go fail(Existing database, String cause) {
+        String reason = "the " + describe(database) + " has failed, and the database is unchanged: " + cause;
+        return giveUp(database, new RestoreFailed(reason, actor.now()));
+    }
+
+    /** The restore or the move must be running. */
+    Step.Go cancel(Existing database) {
+        String reason = "the " + describe(database) + " was cancelled, and the database is unchanged";
+        Optional<TimelineId> sealing = awaited.filter(timeline -> stage == RestoreStage.SEALING);
+        return giveUp(database, new RestoreFailed(reason, actor.now(), true))
+                .andThen(state -> sealing.ifPresent(this::stopSeal));
+    }
+
+    /** A Pageserver ends the seal of a deleted timeline. {@link Expiry} repeats the deletion, but may wait for other work. */
+    private void stopSeal(TimelineId timeline) {
+        CompletionStage<?> unused =
+                Outcome.attempt(() -> actor.services().timelines().delete(timeline));
+    }
+
+    private String describe(Existing database) {
+        return running(database).map(from -> Moves.describe(database, from)).orElse("restore");
+    }
+
+    /**
+     * The new timeline is deleted only after this event. Another incarnation of the actor may have completed the restore
+     * meanwhile, and the journal then refuses the event.
+     */
+    private Step.Go giveUp(Existing database, RestoreFailed event) {
         boolean heldWakes = holdsWakes(database);
+        boolean thaws = isDraining(database) && !stopping.isLeaving();
         end(Trigger.GIVE_UP);
-        String what =
-                running(database).map(from -> Moves.describe(database, from)).orElse("restore");
-        String reason = "the " + what + " has failed, and the database is unchanged: " + cause;
         return Step.go(
-                reason,
+                event.reason(),
                 state -> {
-                    answer(new DatabaseReply.Conflict(reason));
+                    answer(new DatabaseReply.Conflict(event.reason()));
+                    if (thaws) {
+                        pools.tell(PoolsCommand.Resume.INSTANCE);
+                    }
                     if (heldWakes && state.isAsleep()) {
                         stopping.onStopped();
                     }
                     wakeAgain();
                 },
-                new RestoreFailed(reason, actor.now()));
+                event);
     }
 }

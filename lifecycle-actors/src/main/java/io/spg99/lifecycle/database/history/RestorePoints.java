@@ -105,6 +105,10 @@ final class RestorePoints {
         return remove(point, "was deleted").andThen(state -> actor.answer(replyTo, views(List.of(point), Map.of())));
     }
 
+    Step.Go cancel(RestorePoint point) {
+        return remove(point, "was cancelled");
+    }
+
     private Step.Go create(Existing database, PointRequest.Create create, ActorRef<HistoryReply> replyTo) {
         Optional<String> refusal = refusal(database, create);
         if (refusal.isPresent()) {

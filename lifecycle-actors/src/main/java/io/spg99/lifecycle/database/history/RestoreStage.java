@@ -47,9 +47,9 @@ enum RestoreStage {
             new Row(SWITCHING, Trigger.REPLACED, IDLE),
             new Row(SWITCHING_FROZEN, Trigger.REPLACED, IDLE));
 
-    /** Every stage of a running restore can also give up. Any other pair that the table lacks throws. */
+    /** A restore can also give up at every stage. Any other pair that the table lacks throws. */
     RestoreStage after(Trigger trigger) {
-        if (trigger == Trigger.GIVE_UP && this != IDLE) {
+        if (trigger == Trigger.GIVE_UP) {
             return IDLE;
         }
         return TABLE.stream()

@@ -187,6 +187,17 @@ public final class Creation {
         return Step.act(() -> requests.retry("creation", Outcome.why(outcome)));
     }
 
+    /** @param abandon as for {@link #onAnswered} */
+    public Step.Go cancelBranch(Existing database, Function<String, Step.Go> abandon) {
+        String reason = "the branch was cancelled";
+        status.operations().markCancelled(database.spec().databaseId());
+        Step.Go removal = abandon.apply(reason);
+        return new Step.Go(reason, removal.events(), state -> {
+            answerCallers(new DatabaseReply.Conflict(reason));
+            removal.then().accept(state);
+        });
+    }
+
     private Step.Go onSealed(Existing database, SealResult.Made made) {
         Sealed sealed = made.sealed();
         status.operations()

@@ -32,8 +32,8 @@ public final class OperationTracker {
     private final Map<String, LongOperation> running = new HashMap<>();
     private final SequencedMap<String, LongOperation> unreported = new LinkedHashMap<>();
 
-    /** The running operations that are being given up. The events that end them would otherwise mean a cancellation. */
-    private final Set<String> failing = new HashSet<>();
+    /** The outcomes of running operations that are about to end with events which do not tell the outcome. */
+    private final Map<String, State> marked = new HashMap<>();
 
     /** The running or last branch, restore, move or recovery. */
     private Optional<LongOperation> ofTimeline = Optional.empty();
@@ -55,10 +55,9 @@ public final class OperationTracker {
         ended.removeAll(advance(after));
         for (String id : ended) {
             LongOperation operation = Objects.requireNonNull(running.remove(id));
-            State outcome = failing.remove(id) ? State.FAILED : outcome(operation, after, events);
-            String error = after.lifecycle() == Lifecycle.DELETING && outcome == State.CANCELLED
-                    ? "the database was deleted"
-                    : reason;
+            Optional<State> known = Optional.ofNullable(marked.remove(id));
+            State outcome = known.orElseGet(() -> outcome(operation, after, events));
+            String error = after.lifecycle() == Lifecycle.DELETING && known.isEmpty() ? LongOperation.DELETED : reason;
             note(operation.ended(outcome, Optional.of(error).filter(text -> outcome != State.SUCCEEDED), actor.now()));
         }
     }
@@ -82,10 +81,11 @@ public final class OperationTracker {
         if (after.lifecycle() == Lifecycle.DELETING) {
             return State.CANCELLED;
         }
-        if (StateOperations.ended(after).succeeded().contains(operation.id())) {
+        OperationReport.Ended ended = StateOperations.ended(after);
+        if (ended.succeeded().contains(operation.id())) {
             return State.SUCCEEDED;
         }
-        if (operation.kind() == Kind.RESTORE_POINT) {
+        if (operation.kind() == Kind.RESTORE_POINT || ended.cancelled().contains(operation.id())) {
             return State.CANCELLED;
         }
         // A handoff is abandoned if it is no longer wanted or is tried again, and a stop makes it needless.
@@ -98,9 +98,22 @@ public final class OperationTracker {
 
     /** Says that the next events end this branch or restore point because it has failed. */
     public void markFailed(String operationId) {
+        mark(operationId, State.FAILED);
+    }
+
+    /** Says that the next events end this branch because a user has cancelled it. */
+    public void markCancelled(String operationId) {
+        mark(operationId, State.CANCELLED);
+    }
+
+    private void mark(String operationId, State outcome) {
         if (running.containsKey(operationId)) {
-            failing.add(operationId);
+            marked.put(operationId, outcome);
         }
+    }
+
+    public Optional<LongOperation> running(String operationId) {
+        return Optional.ofNullable(running.get(operationId));
     }
 
     public Optional<LongOperation> ofTimeline() {

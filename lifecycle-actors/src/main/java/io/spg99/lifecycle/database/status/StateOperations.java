@@ -183,6 +183,11 @@ final class StateOperations {
                         .orElse(Map.of()),
                 upgrade(timelines)
                         .map(result -> Map.of(database.spec().timelineId(), result))
-                        .orElse(Map.of()));
+                        .orElse(Map.of()),
+                timelines
+                        .failed()
+                        .filter(Timelines.Failure::cancelled)
+                        .map(failed -> Set.of(failed.timelineId()))
+                        .orElse(Set.of()));
     }
 }

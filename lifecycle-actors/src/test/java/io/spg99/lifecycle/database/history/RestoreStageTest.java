@@ -11,7 +11,7 @@ class RestoreStageTest {
 
     private static final String EXPECTED = """
             stage             CHECK     QUIESCE    FREEZE            SEAL     SEALED     RETRY  REPLACED  GIVE_UP
-            IDLE              CHECKING  QUIESCING  -                 SEALING  -          -      -         -
+            IDLE              CHECKING  QUIESCING  -                 SEALING  -          -      -         IDLE
             CHECKING          -         QUIESCING  -                 -        -          IDLE   -         IDLE
             QUIESCING         -         -          QUIESCING_FROZEN  SEALING  -          -      -         IDLE
             QUIESCING_FROZEN  -         -          -                 SEALING  -          -      -         IDLE

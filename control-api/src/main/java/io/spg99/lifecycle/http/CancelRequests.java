@@ -1,0 +1,156 @@
+package io.spg99.lifecycle.http;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.spg99.lifecycle.catalog.ApiKey;
+import io.spg99.lifecycle.catalog.Feature;
+import io.spg99.lifecycle.catalog.GroupRows;
+import io.spg99.lifecycle.catalog.OperationRows;
+import io.spg99.lifecycle.catalog.Permission;
+import io.spg99.lifecycle.catalog.UpgradeGate;
+import io.spg99.lifecycle.database.DatabaseReply;
+import io.spg99.lifecycle.model.LongOperation;
+import io.spg99.lifecycle.model.LongOperation.State;
+import io.spg99.lifecycle.operation.Caller;
+import io.spg99.lifecycle.operation.Rights;
+import io.spg99.lifecycle.operation.Use;
+import io.spg99.storage.thread.Delay;
+import io.spg99.storage.wal.SafekeeperGroup;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+
+/** Passes the cancellation of a long operation to whoever runs it. A key needs the rights that would begin it. */
+record CancelRequests(ApiServices services, DrainRecords drains) {
+
+    private static final Delay LOOK_AGAIN = Delay.growing(Duration.ofMillis(10), Duration.ofMillis(200));
+
+    /** A Database actor writes the record after its answer. */
+    private static final Duration RECORD_LIMIT = Duration.ofSeconds(10);
+
+    /** Returns the cancelled record. Repeating the request is harmless. */
+    CompletionStage<LongOperation> cancel(Caller.Key caller, OperationRows.Row row) {
+        LongOperation operation = row.operation();
+        row.tenantId()
+                .ifPresent(tenantId -> operation
+                        .tenant()
+                        .ifPresent(tenant -> caller.audit().concerns(tenantId, tenant, operation.database())));
+        requireRights(caller, operation);
+        CompletionStage<LongOperation> ended = operation.state() == State.RUNNING
+                ? end(operation)
+                        .thenCompose(asked -> LOOK_AGAIN.poll(
+                                () -> read(operation), now -> now.state() != State.RUNNING, RECORD_LIMIT))
+                : completedStage(operation);
+        return ended.thenApply(now -> switch (now.state()) {
+            case CANCELLED -> now;
+            case RUNNING -> throw ApiError.unavailable("the operation's record does not show its end yet: try again");
+            case SUCCEEDED, FAILED ->
+                throw ApiError.conflict("it is too late to cancel: the operation has "
+                        + now.state().word() + " already");
+        });
+    }
+
+    private static void requireRights(Caller.Key caller, LongOperation operation) {
+        ApiKey key = caller.key();
+        switch (operation.kind()) {
+            case BRANCH -> Rights.require(key, true, Use.CREATE.permissions());
+            case RESTORE, RESET -> Rights.require(key, true, Use.RESTORE.permissions());
+            case BUILD_CHANGE, UPGRADE -> Rights.require(key, false, Use.UPGRADE.permissions());
+            case RESTORE_POINT, TABLE_RESTORE, IMPORT -> Rights.require(key, false, Set.of(Permission.CAN_CREATE_DB));
+            case VERIFY, REPAIR, RESIZE, RECONFIGURATION, NODE_MOVE, RECOVERY ->
+                Rights.require(key, false, Set.of(Permission.CAN_SCALE));
+            case MOVE -> {
+                if (key.tenantId().isPresent()) {
+                    Rights.requireGlobal(
+                            caller, "a key of one tenant cannot cancel a move: use one with scope account");
+                }
+                Rights.require(key, false, Set.of(Permission.CAN_SCALE));
+            }
+            case GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN -> {
+                Rights.requireGlobal(caller, "only a global API key can manage nodes: use one with scope global");
+                Rights.require(key, false, Set.of(Permission.values()));
+            }
+        }
+    }
+
+    private CompletionStage<?> end(LongOperation operation) {
+        String target = operation.target().orElse("");
+        return switch (operation.kind()) {
+            case BRANCH, RESTORE, RESET, BUILD_CHANGE, UPGRADE, MOVE, RESTORE_POINT -> askActor(operation);
+            case RECOVERY, RESIZE, RECONFIGURATION, NODE_MOVE -> askActor(operation);
+            case TABLE_RESTORE -> endRecord(operation, "the table restore was cancelled");
+            case VERIFY -> endRecord(operation, "the verification was cancelled");
+            case REPAIR -> endRecord(operation, "the repair was cancelled");
+            case NODE_DRAIN -> undrainNode(target).thenCompose(done -> drains.afterChange(target, Optional.empty()));
+            case GROUP_DRAIN ->
+                services.catalog()
+                        .groups()
+                        .set(SafekeeperGroup.parse(target).orElseThrow(), GroupRows.State.ACTIVE)
+                        .thenCompose(done -> drains.afterChange(target, Optional.empty()));
+            case GROUP_RECOVERY ->
+                throw ApiError.conflict("the databases of a lost group cannot start without its recovery: if the group"
+                        + " is back, 'spg99 groups undrain " + target + "' ends the recovery");
+            case IMPORT ->
+                throw ApiError.conflict("only the client can end an import, because it must also clean the source:"
+                        + " press Ctrl-C there, or run 'spg99 db delete %s/%s'"
+                                .formatted(
+                                        operation.tenant().orElse(""),
+                                        operation.database().orElse("")));
+        };
+    }
+
+    /** An older node would drop the request, or go on with the work. */
+    private void requireNoOlderNode() {
+        Feature feature = Feature.CANCELLATION;
+        UpgradeGate.whyNot(feature.name(), services.nodes().membersWithout(feature.format()))
+                .ifPresent(reason -> {
+                    throw ApiError.conflict(reason);
+                });
+    }
+
+    private CompletionStage<Void> askActor(LongOperation operation) {
+        requireNoOlderNode();
+        return services.histories()
+                .cancel(operation.databaseId().orElseThrow(), operation.id())
+                .thenAccept(reply -> {
+                    if (reply instanceof DatabaseReply.Conflict conflict) {
+                        throw ApiError.conflict(conflict.message());
+                    }
+                    if (reply instanceof DatabaseReply.Unavailable later) {
+                        throw ApiError.unavailable(later.message());
+                    }
+                });
+    }
+
+    private CompletionStage<Void> endRecord(LongOperation operation, String reason) {
+        requireNoOlderNode();
+        return services.catalog()
+                .operations()
+                .cancel(operation.id(), reason)
+                .thenCompose(cancelled -> read(operation))
+                .thenAccept(now -> {
+                    if (now.state() == State.RUNNING) {
+                        throw ApiError.conflict("it is too late to cancel: the new table is being committed");
+                    }
+                });
+    }
+
+    private CompletionStage<Void> undrainNode(String name) {
+        return services.nodes().change(name, ClusterNodes.Change.UNDRAIN).thenAccept(outcome -> {
+            if (outcome instanceof ClusterNodes.Refused refused) {
+                throw ApiError.conflict(refused.reason());
+            }
+            if (outcome instanceof ClusterNodes.Failed failed) {
+                throw ApiError.unavailable(failed.reason());
+            }
+        });
+    }
+
+    private CompletionStage<LongOperation> read(LongOperation operation) {
+        return services.catalog()
+                .operations()
+                .find(operation.id())
+                .thenApply(row -> row.map(OperationRows.Row::operation).orElse(operation));
+    }
+}

@@ -67,6 +67,7 @@ final class DatabaseCommands {
                         .option(
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
+                        .option("--max-pause DURATION", "Give that move up if the database is closed for longer.")
                         .option("-y, --yes", "Do not ask before a change discards history or replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
@@ -253,6 +254,9 @@ final class DatabaseCommands {
         if (call.has("--postgres-build")) {
             RestoreCommands.moveToBuild(call, settings);
             return;
+        }
+        if (call.has(PostgresOptions.MAX_PAUSE)) {
+            throw Failure.wrongCall("--max-pause needs --postgres-build");
         }
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())

@@ -6,6 +6,7 @@ import java.util.Optional;
 final class PostgresOptions {
 
     static final String VERSION = "postgres_version";
+    static final String MAX_PAUSE = "--max-pause";
     static final String RULE = "a major version, such as 18";
 
     private PostgresOptions() {}
@@ -24,6 +25,11 @@ final class PostgresOptions {
                                 .orElseThrow(
                                         () -> Failure.wrongCall("%s %s: must be %s".formatted(option, text, RULE)))));
         call.value("--postgres-build").ifPresent(build -> body.with("postgres_build", build));
+        return body;
+    }
+
+    static Json withMaxPause(Json body, Call call) {
+        call.value(MAX_PAUSE).ifPresent(limit -> body.with("max_pause", limit));
         return body;
     }
 

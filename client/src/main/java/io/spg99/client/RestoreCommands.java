@@ -139,7 +139,7 @@ final class RestoreCommands {
         if (!before.text("postgres_build").equals(build)) {
             OperationCommands.askBeforeLosses(call, "build_change", "Move %s to the build %s?".formatted(name, build));
         }
-        Json after = call.api().call("PATCH", name.path(), Json.object().with("postgres_build", build));
+        Json after = call.api().call("PATCH", name.path(), PostgresOptions.withMaxPause(Json.object().with("postgres_build", build), call));
         if (after.isTrue("restoring")) {
             after = await(call, name, before, after);
         }

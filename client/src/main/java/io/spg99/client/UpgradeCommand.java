@@ -20,8 +20,9 @@ final class UpgradeCommand {
                         .option("--to VERSION", "The major version, such as 18.")
                         .option("--check", "Change nothing, and list the obstacles and what would be lost.")
                         .option("--postgres-build NAME", "The build of that version (default: the one added last).")
+                        .option("--max-pause DURATION", "Give up if the database is closed for longer, such as 30s.")
                         .option("-y, --yes", "Do not ask for confirmation."))
-                .examples("acme/shop --to 18 --check", "acme/shop --to 18");
+                .examples("acme/shop --to 18 --check", "acme/shop --to 18 --max-pause 30s");
     }
 
     private static void run(Call call) {
@@ -53,7 +54,7 @@ final class UpgradeCommand {
         return call.api()
                 .post(
                         call.database().path() + "/upgrade",
-                        PostgresOptions.addTo(Json.object().with("check", check), call, "--to"));
+                        PostgresOptions.addTo(PostgresOptions.withMaxPause(Json.object().with("check", check), call), call, "--to"));
     }
 
     private static void print(Call call, Json report) {

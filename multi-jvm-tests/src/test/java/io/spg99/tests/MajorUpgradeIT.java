@@ -250,9 +250,12 @@ class MajorUpgradeIT {
         create("{\"name\": \"shop\", \"postgres_version\": 17, \"locale\": \"en-US\"}");
         sql("shop", SLOW_INDEX);
         try (Ledger ledger = ledger()) {
-            cancelAt(ledger, "the drain", beginSlowUpgrade(""), () -> true);
+            cancelAt(ledger, "the request", beginSlowUpgrade(""), () -> true);
             cancelAt(ledger, "pg_upgrade", beginSlowUpgrade(""), () -> isClosed() && serverRuns("18", true));
             cancelAt(ledger, "the index", beginSlowUpgrade(""), () -> isClosed() && rebuildsIndex());
+            String limited = "/v2/operations/" + beginSlowUpgrade(", \"max_pause\": \"2s\"");
+            await("the limit", () -> dev.api().get(limited).body().path("error").asText().endsWith("max_pause of 2 s"));
+            assertOpen(ledger);
             cancelRestore(ledger);
 
             ledger.stop();

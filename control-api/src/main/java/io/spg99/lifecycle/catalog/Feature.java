@@ -37,6 +37,9 @@ public record Feature(String name, Format format) {
     /** It stores nothing that an older node cannot read, so it is only refused beside one, and records no version. */
     public static final Feature CANCELLATION = new Feature("the cancellation of operations", Format.V12);
 
+    /** An older node would ignore the limit. It records no version either. */
+    public static final Feature MAX_PAUSE = new Feature("max_pause", Format.V12);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

@@ -40,7 +40,7 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 final class DatabaseRoutes {
 
     private static final List<String> CHANGE =
-            DatabaseSetting.fieldsAnd(From.NAME, Change.BUILD, PostgresChoice.VERSION);
+            DatabaseSetting.fieldsAnd(From.NAME, Change.BUILD, Change.MAX_PAUSE, PostgresChoice.VERSION);
     private static final List<String> CREATE = DatabaseSetting.fieldsAnd(
             "name",
             "start_immediately",
@@ -227,10 +227,13 @@ final class DatabaseRoutes {
     private Change.Settings settingsIn(ApiRequest request) {
         JsonBody body = request.body();
         boolean alone = DatabaseSetting.fieldsAnd(From.NAME).stream().noneMatch(body::has);
+        if (body.maxPause().isPresent() && !body.has(Change.BUILD)) {
+            throw ApiError.field(Change.MAX_PAUSE, "limits a change of build: send it with \"" + Change.BUILD + "\"");
+        }
         return new Change.Settings(
                 request.target(),
                 SettingFields.read(body, settings::initialValue),
-                body.text(Change.BUILD).map(name -> new Change.Build(name, alone)),
+                body.text(Change.BUILD).map(name -> new Change.Build(name, alone, body.maxPause())),
                 request.header("If-Match")
                         .map(tags -> Arrays.stream(tags.split(",", -1))
                                 .map(String::strip)

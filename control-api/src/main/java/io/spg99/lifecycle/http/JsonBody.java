@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.http;
 
+import java.time.Duration;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -25,6 +26,8 @@ import java.util.stream.Stream;
 
 /** A request's JSON object, read field by field; every complaint names its field. {@code null} counts as absent. */
 final class JsonBody {
+
+    private static final Duration LONGEST_PAUSE = Duration.ofDays(1);
 
     /** Stands for the body of a request that has none. */
     static final byte[] NOTHING = {'{', '}'};
@@ -211,6 +214,13 @@ final class JsonBody {
 
     Optional<PostgresMajor> postgresVersion() {
         return value(PostgresChoice.VERSION, PostgresChoice::parse, "must be " + PostgresMajor.alternatives());
+    }
+
+    Optional<Duration> maxPause() {
+        return value(
+                Change.MAX_PAUSE,
+                text -> Durations.parse(text).filter(limit -> limit.toSeconds() > 0 && limit.compareTo(LONGEST_PAUSE) <= 0),
+                "must be a duration from 1s to 1d, such as 30s or 5m");
     }
 
     PostgresChoice postgres() {

@@ -23,12 +23,12 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
     List<Route> routes() {
         return List.of(Route.post("/v2/tenants/{tenant}/dbs/{database}/upgrade", this::upgrade)
                 .rightsOf(Use.UPGRADE)
-                .body(List.of(PostgresChoice.VERSION, Change.BUILD, CHECK)));
+                .body(List.of(PostgresChoice.VERSION, Change.BUILD, Change.MAX_PAUSE, CHECK)));
     }
 
     private CompletionStage<HttpResponse> upgrade(ApiRequest request) {
         DatabaseOperations.Upgrade upgrade =
-                new DatabaseOperations.Upgrade(request.target(), request.body().postgres());
+                new DatabaseOperations.Upgrade(request.target(), request.body().postgres(), request.body().maxPause());
         if (request.body().bool(CHECK).orElse(false)) {
             return operations.check(request.asCaller(), upgrade).thenApply(UpgradeRoutes::unchanged);
         }

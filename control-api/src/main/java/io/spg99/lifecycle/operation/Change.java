@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.operation;
 
+import java.time.Duration;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.postgres.PostgresMajor;
@@ -11,6 +12,7 @@ import java.util.Optional;
 public sealed interface Change {
 
     String BUILD = "postgres_build";
+    String MAX_PAUSE = "max_pause";
 
     Target target();
 
@@ -36,7 +38,12 @@ public sealed interface Change {
     }
 
     /** @param alone whether the request names nothing else */
-    record Build(String name, boolean alone) {}
+    record Build(String name, boolean alone, Optional<Duration> maxPause) {
+
+        public Build(String name, boolean alone) {
+            this(name, alone, Optional.empty());
+        }
+    }
 
     record Scale(Target target, Profile profile) implements Change {}
 

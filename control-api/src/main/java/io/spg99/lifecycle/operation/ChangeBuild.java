@@ -49,6 +49,7 @@ record ChangeBuild(OperationServices services) {
     /** Locating the present first shows that the history works, before the writer is stopped. */
     CompletionStage<DatabaseReply> move(Caller caller, Found found, DatabaseView view, Change.Build build) {
         check(caller, build);
+        services.requireHonoured(build.maxPause());
         PostgresMajor.ofBuild(build.name()).ifPresent(version -> PostgresChoice.requireVersionOf(view, version));
         return services.sources()
                 .locate(Action.BUILD_CHANGE, found.row(), Moment.NOW, NAME)
@@ -63,7 +64,7 @@ record ChangeBuild(OperationServices services) {
                             .thenCompose(done -> services.histories()
                                     .restore(
                                             found.id(),
-                                            new Copy(source, true, Optional.of(build.name())),
+                                            new Copy(source, true, Optional.of(build.name())).withMaxPause(build.maxPause()),
                                             used.extensions()));
                 }));
     }

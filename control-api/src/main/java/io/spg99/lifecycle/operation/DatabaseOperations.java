@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.operation;
 
+import java.time.Duration;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
@@ -31,7 +32,12 @@ public final class DatabaseOperations {
     /** It has either a moment of the database's own history, or a database to be reset from. */
     public record Restore(Target target, Optional<Moment> at, Optional<From> from) {}
 
-    public record Upgrade(Target target, PostgresChoice to) {}
+    public record Upgrade(Target target, PostgresChoice to, Optional<Duration> maxPause) {
+
+        public Upgrade(Target target, PostgresChoice to) {
+            this(target, to, Optional.empty());
+        }
+    }
 
     private final OperationServices services;
     private final ChangeDatabase changes;

@@ -153,6 +153,13 @@ public record OperationServices(
         return UpgradeGate.whyNot(feature.name(), membersWithout.apply(feature.format()));
     }
 
+    /** Refuses a limit that an older node would ignore. */
+    void requireHonoured(Optional<Duration> maxPause) {
+        maxPause.flatMap(limit -> whyNot(Feature.MAX_PAUSE)).ifPresent(reason -> {
+            throw Refused.conflict(reason);
+        });
+    }
+
     CompletionStage<Void> requireSupport(PostgresMajor version) {
         return Feature.of(version).map(this::require).orElseGet(() -> completedStage(null));
     }

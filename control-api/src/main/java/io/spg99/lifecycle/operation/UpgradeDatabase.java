@@ -41,6 +41,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
 
     private CompletionStage<UpgradeCheck> prepare() {
         Rights.require(caller, Use.UPGRADE);
+        services.requireHonoured(request.maxPause());
         return services.targets()
                 .find(caller, request.target(), Use.UPGRADE)
                 .thenCompose(found -> services.databases()
@@ -78,7 +79,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                 .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
                 .thenCompose(source -> services.requireSupport(check.to())
                         .thenCompose(supported -> services.histories()
-                                .restore(check.found().id(), new Copy(source, true, report.postgresBuild()))))
+                                .restore(check.found().id(), new Copy(source, true, report.postgresBuild()).withMaxPause(request.maxPause()))))
                 .thenCompose(services::applied)
                 .thenApply(applied -> applied.losing(tables));
     }

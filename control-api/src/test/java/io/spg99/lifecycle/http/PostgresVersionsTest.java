@@ -251,6 +251,16 @@ class PostgresVersionsTest {
     }
 
     @Test
+    void aMaxPauseMustBeADuration_ofAnUpgradeOrAChangeOfBuild() {
+        for (String limit : List.of("0", "'2d'", "'soon'")) {
+            assertRefused(400, "POST", "old/upgrade", "{'postgres_version':18,'max_pause':" + limit + "}", "1s to 1d");
+        }
+        assertRefused(400, "PATCH", "old", "{'max_pause':'5s'}", "limits a change of build");
+        NODES.withoutFormat7 = List.of("db3:7355");
+        assertRefused(409, "PATCH", "old", "{'postgres_build':'17-icu','max_pause':5}", "max_pause cannot be used");
+    }
+
+    @Test
     void anUpgradeToTheSameVersionChangesNothing_andNeedsTheRightsOfAMove() {
         assertTrue(send(200, "POST", "old/upgrade", "{'postgres_version':17}")
                 .text("message")

@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.model;
 
+import java.time.Duration;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.storage.history.Preparation;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.Optional;
  * @param preparation present for a masked or schema-only branch
  * @param groupMove present if the database continues in another Safekeeper group
  * @param template present, and true, if the source is the template of a {@code CREATE DATABASE}
+ * @param maxPause a move to another build fails if it keeps the database closed for longer
  */
 @JsonInclude(JsonInclude.Include.NON_ABSENT)
 public record Copy(
@@ -20,7 +22,19 @@ public record Copy(
         Optional<String> build,
         Optional<Preparation> preparation,
         Optional<GroupMove> groupMove,
-        Optional<Boolean> template) {
+        Optional<Boolean> template,
+        Optional<Duration> maxPause) {
+
+    /** The pause has no limit. */
+    public Copy(
+            Source source,
+            boolean keepPasswords,
+            Optional<String> build,
+            Optional<Preparation> preparation,
+            Optional<GroupMove> groupMove,
+            Optional<Boolean> template) {
+        this(source, keepPasswords, build, preparation, groupMove, template, Optional.empty());
+    }
 
     /** The source is no template. */
     public Copy(
@@ -52,6 +66,10 @@ public record Copy(
     }
 
     public Copy with(Optional<Preparation> changed) {
-        return new Copy(source, keepPasswords, build, changed, groupMove, template);
+        return new Copy(source, keepPasswords, build, changed, groupMove, template, maxPause);
+    }
+
+    public Copy withMaxPause(Optional<Duration> limit) {
+        return new Copy(source, keepPasswords, build, preparation, groupMove, template, limit);
     }
 }

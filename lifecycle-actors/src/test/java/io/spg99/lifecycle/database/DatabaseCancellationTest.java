@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -82,8 +83,8 @@ class DatabaseCancellationTest {
                     this::promise);
         }
 
-        List<Runnable> upgrade() {
-            return move(() -> world.database.tell(new Database.Restore(TO_18, world.replies.getRef())));
+        List<Runnable> upgrade(Copy to) {
+            return move(() -> world.database.tell(new Database.Restore(to, world.replies.getRef())));
         }
 
         List<Runnable> moveToGroup() {
@@ -213,12 +214,35 @@ class DatabaseCancellationTest {
 
     @TestFactory
     Stream<DynamicTest> anUpgradeCanBeCancelledAtEachStep() {
-        return atEachStep(Kind.UPGRADE, Scene::upgrade);
+        return atEachStep(Kind.UPGRADE, scene -> scene.upgrade(TO_18));
     }
 
     @TestFactory
     Stream<DynamicTest> aMoveToAnotherGroupCanBeCancelledAtEachStep() {
         return atEachStep(Kind.MOVE, Scene::moveToGroup);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> anUpgradeEndsAtItsMaxPause_whichARestartDoesNotExtend() {
+        return Stream.of(false, true).map(restart -> DynamicTest.dynamicTest("restart: " + restart, () -> {
+            Scene scene = new Scene();
+            List<Runnable> steps = scene.upgrade(TO_18.withMaxPause(Optional.of(Duration.ofSeconds(60))));
+            steps.subList(0, steps.size() - 1).forEach(Runnable::run);
+            scene.world.timePasses(Duration.ofSeconds(50));
+            scene.world.awaitIdle();
+            if (restart) {
+                scene.world.restart();
+                scene.world.deliver(InternalMessage.Wake.INSTANCE);
+                scene.awaitSeal();
+            }
+            assertFalse(scene.wrote(DatabaseEvent.RestoreFailed.class));
+
+            scene.world.timePasses(Duration.ofSeconds(11));
+
+            String error = scene.world.catalog.awaitOperation(Kind.UPGRADE, State.FAILED).error().orElseThrow();
+            assertTrue(error.endsWith("max_pause of 60 s"), error);
+            scene.assertOpensOnItsTimeline();
+        }));
     }
 
     @Test

@@ -108,6 +108,7 @@ public final class HistoryEventHandler {
             case FIND_END ->
                 Step.act(() -> archiving.onSearchDue(database, !stopping.isLeaving() && hasQuorum(database)));
             case RESTORE_DEADLINE -> restoration.onDeadline(database);
+            case MAX_PAUSE -> restoration.onMaxPause(database);
             case RESTORE_ANSWER -> Step.act(() -> restoration.answer(database));
             case POINT_ANSWER -> Step.act(() -> points.answerCreators(database));
             default -> Step.NOTHING; // The other timers only end a wait.

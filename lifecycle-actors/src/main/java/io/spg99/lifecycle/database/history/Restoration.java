@@ -45,7 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -188,7 +188,7 @@ public final class Restoration {
             return actor.reply(restore.replyTo(), DatabaseReply.of(obstacle.get()));
         }
         Copy from = asked.build()
-                .map(build -> SealPlans.move(database, build))
+                .map(build -> SealPlans.move(database, build).withMaxPause(asked.maxPause()))
                 .orElseGet(() -> PreparedResets.complete(database.spec(), asked));
         return start(database, from, database.spec().timeline().group(), restore.extensions(), restore.replyTo());
     }
@@ -259,6 +259,7 @@ public final class Restoration {
         if (!TimelineFacts.isBeingReplaced(database, actor.services())) {
             return Step.act(() -> answer(database));
         }
+        watchPause(database);
         boolean paused = actor.timers().isActive(Timer.RESTORE_PAUSE);
         return switch (stage) {
             case IDLE ->
@@ -270,6 +271,17 @@ public final class Restoration {
             case SWITCHING, SWITCHING_FROZEN ->
                 paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, seal.orElseThrow());
         };
+    }
+
+    /** The time counts from the event, so that a restart of the actor does not extend it. */
+    private void watchPause(Existing database) {
+        Optional<Duration> limit = running(database).flatMap(Copy::maxPause);
+        if (limit.isPresent() && !actor.timers().isActive(Timer.MAX_PAUSE)) {
+            Duration passed = Duration.between(
+                    database.timelines().restoring().orElseThrow().at(), actor.now());
+            long millis = limit.get().toMillis();
+            actor.timers().start(Timer.MAX_PAUSE, Duration.ofMillis(Math.clamp(millis - passed.toMillis(), 0, millis)));
+        }
     }
 
     private void begin(Existing database, SealRequest request) {
@@ -488,6 +500,7 @@ public final class Restoration {
         status.setRestoreTrouble(Optional.empty());
         actor.timers().cancel(Timer.RESTORE_PAUSE);
         actor.timers().cancel(Timer.RESTORE_DEADLINE);
+        actor.timers().cancel(Timer.MAX_PAUSE);
     }
 
     // ---- a restore that fails or is cancelled -------------------------------------------------------------------
@@ -506,6 +519,14 @@ public final class Restoration {
                 database, "the last commits could not be archived within " + SWITCH_LIMIT.toSeconds() + " s: " + cause);
     }
 
+    Step.Go onMaxPause(Existing database) {
+        return running(database)
+                .flatMap(Copy::maxPause)
+                .map(limit -> "it needs a longer pause than its max_pause of " + limit.toSeconds() + " s")
+                .map(cause -> stoppingSeal(() -> fail(database, cause)))
+                .orElseGet(() -> actor.ignoreStale(Timer.MAX_PAUSE));
+    }
+
     private Step.Go fail(Existing database, String cause) {
         String reason = "the " + describe(database) + " has failed, and the database is unchanged: " + cause;
         return giveUp(database, new RestoreFailed(reason, actor.now()));
@@ -514,15 +535,13 @@ public final class Restoration {
     /** The restore or the move must be running. */
     Step.Go cancel(Existing database) {
         String reason = "the " + describe(database) + " was cancelled, and the database is unchanged";
-        Optional<TimelineId> sealing = awaited.filter(timeline -> stage == RestoreStage.SEALING);
-        return giveUp(database, new RestoreFailed(reason, actor.now(), true))
-                .andThen(state -> sealing.ifPresent(this::stopSeal));
+        return stoppingSeal(() -> giveUp(database, new RestoreFailed(reason, actor.now(), true)));
     }
 
-    /** A Pageserver ends the seal of a deleted timeline. {@link Expiry} repeats the deletion, but may wait for other work. */
-    private void stopSeal(TimelineId timeline) {
-        CompletionStage<?> unused =
-                Outcome.attempt(() -> actor.services().timelines().delete(timeline));
+    /** {@link Expiry} deletes the new timeline too, but may wait for other work. */
+    private Step.Go stoppingSeal(Supplier<Step.Go> end) {
+        Optional<TimelineId> sealing = awaited.filter(timeline -> stage == RestoreStage.SEALING);
+        return end.get().andThen(state -> sealing.ifPresent(timeline -> Seals.stop(actor, timeline)));
     }
 
     private String describe(Existing database) {

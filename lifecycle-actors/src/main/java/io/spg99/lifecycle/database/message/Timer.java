@@ -44,6 +44,8 @@ public enum Timer {
     RESTORE_PAUSE,
     /** A restore has held clients back for too long. */
     RESTORE_DEADLINE,
+    /** A move has kept the database closed for as long as its request allows. */
+    MAX_PAUSE,
     /** The caller of a restore is answered although the restore goes on. */
     RESTORE_ANSWER,
     /** The failed seal of a restore point is due again. */

@@ -1,5 +1,7 @@
 package io.spg99.lifecycle.database.timeline;
 
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.DatabaseCatalog;
@@ -50,6 +52,12 @@ public final class Seals {
                                 .orElseGet(() -> CompletableFuture.completedStage(
                                         result(actor, made.sealed(), List.of(), List.of())));
         });
+    }
+
+    /** Deletes the timeline, which makes a Pageserver end its seal. It does not wait, and ignores a failure. */
+    public static void stop(DatabaseContext actor, TimelineId timeline) {
+        CompletionStage<?> unused =
+                Outcome.attempt(() -> actor.services().timelines().delete(timeline));
     }
 
     /** An older Pageserver ignores the build, or changes only its name in the key of the image. */

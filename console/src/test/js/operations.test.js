@@ -76,7 +76,10 @@ test('the wait ends without a record, and at a refusal', async () => {
 
 test('only a running operation that the key could begin offers its cancellation', () => {
   const offered = (kind, state = 'running') => mayCancel({ kind, state }, (permission) => permission === 'can_delete', false);
-  assert.deepEqual(['restore', 'upgrade', 'recovery', 'node_drain'].map((kind) => offered(kind)), [true, false, false, false]);
+  assert.deepEqual(
+    ['restore', 'upgrade', 'recovery', 'node_drain'].map((kind) => offered(kind)),
+    [true, false, false, false],
+  );
   assert.equal(offered('restore', 'failed'), false);
 });
 

@@ -68,6 +68,7 @@ final class DatabaseCommands {
                                 "--postgres-build NAME",
                                 "Move it to a build of 'spg99 postgres list'. Clients wait meanwhile.")
                         .option("--max-pause DURATION", "Give that move up if the database is closed for longer.")
+                        .option("--check", "Only try that move on a hidden branch, and list obstacles and losses.")
                         .option("-y, --yes", "Do not ask before a change discards history or replication slots.")
                         .examples(
                                 "acme/shop --idle-timeout 1h",
@@ -255,8 +256,8 @@ final class DatabaseCommands {
             RestoreCommands.moveToBuild(call, settings);
             return;
         }
-        if (call.has(PostgresOptions.MAX_PAUSE)) {
-            throw Failure.wrongCall("--max-pause needs --postgres-build");
+        if (call.has(PostgresOptions.MAX_PAUSE) || call.has("--check")) {
+            throw Failure.wrongCall("--max-pause and --check need --postgres-build");
         }
         if (settings.fields().isEmpty()) {
             throw Failure.wrongCall("nothing to set: name at least one of " + String.join(", ", SettingOptions.names())

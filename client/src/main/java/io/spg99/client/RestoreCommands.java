@@ -135,11 +135,19 @@ final class RestoreCommands {
         }
         DatabaseName name = call.database();
         String build = call.value("--postgres-build").orElseThrow();
+        if (call.has("--check")) {
+            UpgradeCommand.checkBuild(call, call.api().get(name.path()));
+            return;
+        }
         Json before = read(call);
         if (!before.text("postgres_build").equals(build)) {
             OperationCommands.askBeforeLosses(call, "build_change", "Move %s to the build %s?".formatted(name, build));
         }
-        Json after = call.api().call("PATCH", name.path(), PostgresOptions.withMaxPause(Json.object().with("postgres_build", build), call));
+        Json after = call.api()
+                .call(
+                        "PATCH",
+                        name.path(),
+                        PostgresOptions.withMaxPause(Json.object().with("postgres_build", build), call));
         if (after.isTrue("restoring")) {
             after = await(call, name, before, after);
         }

@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 /** {@code spg99 db upgrade}. */
 final class UpgradeCommand {
 
+    private static final String TRIAL_ID = "trial_id";
+
     private UpgradeCommand() {}
 
     static Command command() {
@@ -18,7 +20,7 @@ final class UpgradeCommand {
                                 "Upgrade a database to a higher major version of PostgreSQL.",
                                 UpgradeCommand::run)
                         .option("--to VERSION", "The major version, such as 18.")
-                        .option("--check", "Change nothing, and list the obstacles and what would be lost.")
+                        .option("--check", "Only try it on a hidden branch, and list obstacles and losses.")
                         .option("--postgres-build NAME", "The build of that version (default: the one added last).")
                         .option("--max-pause DURATION", "Give up if the database is closed for longer, such as 30s.")
                         .option("-y, --yes", "Do not ask for confirmation."))
@@ -28,7 +30,7 @@ final class UpgradeCommand {
     private static void run(Call call) {
         DatabaseName name = call.database();
         String to = call.required("--to");
-        Json report = post(call, true);
+        Json report = check(call, request(call));
         List<Json> obstacles = report.items("obstacles");
         if (call.has("--check") || !obstacles.isEmpty()) {
             print(call, report);
@@ -38,6 +40,10 @@ final class UpgradeCommand {
                     .formatted(name, to, Plural.of(obstacles.size(), "obstacle")));
         }
         if (report.get("from_version").equals(report.get(PostgresOptions.VERSION))) {
+            if (!report.isNull("trial")) {
+                throw Failure.failed("%s has PostgreSQL %s already: 'spg99 db set --postgres-build' changes its build"
+                        .formatted(name, to));
+            }
             call.say("%s runs on PostgreSQL %s already. Nothing was changed.".formatted(name, to));
             if (!call.has("--check")) {
                 DatabaseSummary.print(call.output(), call.api().get(name.path()));
@@ -50,11 +56,39 @@ final class UpgradeCommand {
         }
     }
 
-    private static Json post(Call call, boolean check) {
-        return call.api()
-                .post(
-                        call.database().path() + "/upgrade",
-                        PostgresOptions.addTo(PostgresOptions.withMaxPause(Json.object().with("check", check), call), call, "--to"));
+    /** {@code db set --postgres-build NAME --check}. */
+    static void checkBuild(Call call, Json database) {
+        String build = call.required("--postgres-build");
+        Json report = check(
+                call,
+                Json.object()
+                        .with(PostgresOptions.VERSION, database.get(PostgresOptions.VERSION))
+                        .with("postgres_build", build));
+        print(call, report);
+        int obstacles = report.items("obstacles").size();
+        if (obstacles > 0) {
+            throw Failure.failed("%s cannot move to the build %s, because of %s; nothing was changed"
+                    .formatted(call.database(), build, Plural.of(obstacles, "obstacle")));
+        }
+        call.say("The check has found no obstacle.");
+    }
+
+    /** The server waits for a running trial before each answer. An upgrade makes a whole one anyway, so it does not ask again. */
+    private static Json check(Call call, Json request) {
+        Json report = post(call, request.with("check", true));
+        while (call.has("--check") && !report.isNull(TRIAL_ID)) {
+            call.say(call.database() + ": the trial on a hidden branch is still running");
+            report = post(call, request.with("check", true).with(TRIAL_ID, report.text(TRIAL_ID)));
+        }
+        return report;
+    }
+
+    private static Json request(Call call) {
+        return PostgresOptions.addTo(PostgresOptions.withMaxPause(Json.object(), call), call, "--to");
+    }
+
+    private static Json post(Call call, Json request) {
+        return call.api().post(call.database().path() + "/upgrade", request);
     }
 
     private static void print(Call call, Json report) {
@@ -62,7 +96,9 @@ final class UpgradeCommand {
             report.items("obstacles")
                     .forEach(obstacle -> call.output().raw("Obstacle: " + Cells.message(obstacle.text()) + "\n"));
             report.items("losses")
-                    .forEach(loss -> call.output().raw("In an upgrade: " + Cells.message(loss.text("message")) + "\n"));
+                    .forEach(loss -> call.output()
+                            .raw((call.has("--to") ? "In an upgrade: " : "In the move: ")
+                                    + Cells.message(loss.text("message")) + "\n"));
         } else {
             call.printOne(report);
         }
@@ -86,7 +122,7 @@ final class UpgradeCommand {
             call.confirm("Upgrade %s on %s to PostgreSQL %s? Its clients wait, and long transactions fail.%s"
                     .formatted(name, call.serverUrl(), to, losses));
         }
-        Json accepted = post(call, false);
+        Json accepted = post(call, request(call).with("check", false));
         Json operation = OperationCommands.awaitWithProgress(call, name.toString(), accepted)
                 .orElseThrow(() -> Failure.failed(
                         "the upgrade has no record: 'spg99 db show %s' shows the version".formatted(name)));

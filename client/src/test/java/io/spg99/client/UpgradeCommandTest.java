@@ -48,6 +48,24 @@ class UpgradeCommandTest {
     }
 
     @Test
+    void aChangeOfBuildCanBeChecked_butNoOtherChange() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            platform.add("acme", "shop");
+            platform.answers.put(SHOP + "/upgrade", new Api.Answer(200, "{\"obstacles\": [\"lz4\"]}"));
+
+            FakePlatform.Outcome outcome =
+                    platform.run("db", "set", "acme/shop", "--postgres-build", "bundled", "--check");
+
+            assertEquals("Obstacle: lz4\n", outcome.out(), outcome.err());
+            assertEquals(1, outcome.exitCode());
+            assertEquals(
+                    2,
+                    platform.run("db", "set", "acme/shop", "--size", "L2", "--check")
+                            .exitCode());
+        }
+    }
+
+    @Test
     void aCancellationSaysWhatItHasEnded_orWhyItIsTooLate() throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
             platform.answers.put(

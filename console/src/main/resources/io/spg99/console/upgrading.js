@@ -12,8 +12,13 @@ export async function askToUpgrade(database, version) {
   const path = `${pathOf({ ...database, name: database.id })}/upgrade`;
   const names = { name: database.name, version };
   say(t('upgrade_checking', names));
-  /** @type {{obstacles: string[], losses: import('./types.js').Loss[]}} */
-  const { obstacles, losses } = await post(path, { postgres_version: version, check: true });
+  /** @type {{obstacles: string[], losses: import('./types.js').Loss[], trial_id?: string}} */
+  let report = await post(path, { postgres_version: version, check: true });
+  while (report.trial_id) {
+    say(t('upgrade_checking', names));
+    report = await post(path, { postgres_version: version, check: true, trial_id: report.trial_id });
+  }
+  const { obstacles, losses } = report;
   if (obstacles.length > 0) {
     ask({
       title: t('upgrade_blocked', names),

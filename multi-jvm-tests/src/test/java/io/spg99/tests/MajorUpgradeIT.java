@@ -1,7 +1,5 @@
 package io.spg99.tests;
 
-import java.util.concurrent.FutureTask;
-import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -28,10 +26,12 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
@@ -224,8 +224,8 @@ class MajorUpgradeIT {
                 killAtEachStep();
             } else {
                 requestUpgrade();
-                killAt(dev.process(), "the restore of pg_upgrade", () -> serverRuns("18", true));
-                killAt(relaunch(), "the origin", this::hasOrigin);
+                killAt(dev.process(), "the restore of pg_upgrade", () -> origins() == 1 && serverRuns("18", true));
+                killAt(relaunch(), "the origin", () -> origins() == 2);
             }
 
             dev = DevProcess.start(data, environment, options);
@@ -244,25 +244,73 @@ class MajorUpgradeIT {
         }
     }
 
-    /** {@code DatabaseCancellationTest} has every step of the actor. This has those at which a process runs. */
+    /** {@code DatabaseCancellationTest} has every step of the actor. This has those at which a process runs, and CI takes some. */
     @Test
     void aCancellationAtEachStepLosesNoCommit_andClientsSoonWorkAgain() throws Exception {
         create("{\"name\": \"shop\", \"postgres_version\": 17, \"locale\": \"en-US\"}");
         sql("shop", SLOW_INDEX);
         try (Ledger ledger = ledger()) {
-            cancelAt(ledger, "the request", beginSlowUpgrade(""), () -> true);
-            cancelAt(ledger, "pg_upgrade", beginSlowUpgrade(""), () -> isClosed() && serverRuns("18", true));
+            JsonNode writer = view("shop").path("generation");
+            assertTrialsFindWhatNoQueryKnows();
+            cancelAt(ledger, "the trial", beginSlowUpgrade(""), () -> serverRuns("17", true));
+            assertEquals(writer, view("shop").path("generation"), "no trial has disturbed the writer");
+            assertEquals(Map.of(), ledger.failures());
+
             cancelAt(ledger, "the index", beginSlowUpgrade(""), () -> isClosed() && rebuildsIndex());
-            String limited = "/v2/operations/" + beginSlowUpgrade(", \"max_pause\": \"2s\"");
-            await("the limit", () -> dev.api().get(limited).body().path("error").asText().endsWith("max_pause of 2 s"));
-            assertOpen(ledger);
+            if (Rounds.all()) {
+                cancelAt(ledger, "pg_upgrade", beginSlowUpgrade(""), () -> isClosed() && serverRuns("18", true));
+                String limited = "/v2/operations/" + beginSlowUpgrade(", \"max_pause\": \"2s\"");
+                await(
+                        "the limit",
+                        () -> dev.api()
+                                .get(limited)
+                                .body()
+                                .path("error")
+                                .asText()
+                                .endsWith("max_pause of 2 s"));
+                assertOpen(ledger);
+            }
             cancelRestore(ledger);
 
             ledger.stop();
             ledger.verify();
             assertIntact("shop", 17);
-            await("only the database's own timeline is left", () -> !hasOrigin());
+            await("only the database's own timeline is left", () -> origins() == 0);
         }
+    }
+
+    private void assertTrialsFindWhatNoQueryKnows() throws Exception {
+        sql("shop", "CREATE VIEW watch AS SELECT * FROM pg_stat_get_wal()");
+        JsonNode refused = check();
+        assertEquals("failed", refused.path("trial").asText(), refused::toString);
+        assertTrue(refused.path("obstacles").toString().contains("watch"), refused::toString);
+
+        // The function now fails, but only a rebuilding of its index calls it.
+        sql("shop", "DROP VIEW watch; ALTER TABLE pause RENAME seconds TO minutes");
+        JsonNode report = check();
+        assertEquals("passed", report.path("trial").asText(), report::toString);
+        assertEquals(List.of("public.by_key"), report.path("losses").findValuesAsText("name"));
+        String record =
+                "/v2/operations/" + requestUpgrade().body().path("operation_id").asText();
+        String error = Awaitility.await("the failure")
+                .until(() -> dev.api().get(record).body().path("error"), JsonNode::isTextual)
+                .asText();
+        assertTrue(error.contains("in its trial") && error.contains("public.by_key"), error);
+        sql("shop", "ALTER TABLE pause RENAME minutes TO seconds");
+    }
+
+    private JsonNode check() {
+        String request = "{\"postgres_version\": 18, \"check\": true%s}";
+        JsonNode report = dev.api()
+                .post(DATABASES + "/shop/upgrade", request.formatted(""))
+                .body();
+        while (report.hasNonNull("trial_id")) {
+            String more = ", \"trial_id\": " + report.path("trial_id");
+            report = dev.api()
+                    .post(DATABASES + "/shop/upgrade", request.formatted(more))
+                    .body();
+        }
+        return report;
     }
 
     /** The pause is committed after the request, so it delays only the seal that has all commits. */
@@ -364,7 +412,7 @@ class MajorUpgradeIT {
     }
 
     private void killAtEachStep() throws IOException, SQLException {
-        // The transaction delays the end of the writer, so the first kill comes before the seal.
+        // The first kill finds a writer with an open transaction.
         try (Connection open = dev.connect("shop")) {
             open.setAutoCommit(false);
             FirstColumn.text(open, "SELECT 1");
@@ -374,11 +422,12 @@ class MajorUpgradeIT {
                     "the request",
                     () -> view("shop").path("restoring").asBoolean());
         }
-        killAt(relaunch(), "the replay on 17", () -> serverRuns("17", false));
+        killAt(relaunch(), "the trial", () -> serverRuns("18", true));
+        killAt(relaunch(), "the replay on 17", () -> origins() == 1 && serverRuns("17", false));
         killAt(relaunch(), "the dump of pg_upgrade", () -> serverRuns("17", true));
         killAt(relaunch(), "the restore of pg_upgrade", () -> serverRuns("18", true));
         killAt(relaunch(), "the statements on 18", () -> serverRuns("18", false));
-        killAt(relaunch(), "the origin", this::hasOrigin);
+        killAt(relaunch(), "the origin", () -> origins() == 2);
         dev = DevProcess.start(data, environment, options);
         killAt(
                 dev.process(),
@@ -392,9 +441,11 @@ class MajorUpgradeIT {
         return answer;
     }
 
-    private boolean hasOrigin() throws IOException {
+    /** The first is that of the trial, which stays until the upgrade has ended. */
+    private long origins() throws IOException {
         return FileTree.children(data.resolve("objects/timelines")).stream()
-                .anyMatch(timeline -> Files.exists(timeline.resolve("origin")));
+                .filter(timeline -> Files.exists(timeline.resolve("origin")))
+                .count();
     }
 
     private Process relaunch() throws IOException {

@@ -294,7 +294,12 @@ class PostgresBuildsIT {
     void givenLz4Data_whenTheDatabaseShallMoveToTheBundledBuild_thenThatIsRefusedUntilTheDataIsGone() throws Exception {
         create("{\"name\":\"packed\"}");
         sql("packed", "CREATE TABLE declared (body text COMPRESSION lz4)");
+        JsonNode writer = describe("packed").path("generation");
+        String check = "{\"postgres_version\": 17, \"postgres_build\": \"bundled\", \"check\": true}";
+        assertContains(
+                dev.api().post(DATABASES + "/packed/upgrade", check).body().toString(), "public.declared.body");
         assertContains(refusal("packed", BUNDLED), "lacks lz4, which columns use (public.declared.body)");
+        assertEquals(writer, describe("packed").path("generation"), "the trials have not disturbed the writer");
         // The index's function fails if the search for lz4 values, or the rebuilding, calls it as a superuser.
         sql("packed", """
                 DROP TABLE declared;

@@ -50,6 +50,11 @@ record GatedHistories(Histories histories, ManifestFormats formats) implements H
     }
 
     @Override
+    public CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build) {
+        return histories.trial(databaseId, trialId, build);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
         return histories.cancel(databaseId, operationId);
     }

@@ -40,6 +40,9 @@ public record Feature(String name, Format format) {
     /** An older node would ignore the limit. It records no version either. */
     public static final Feature MAX_PAUSE = new Feature("max_pause", Format.V12);
 
+    /** Beside an older node, a check has no trial. */
+    public static final Feature TRIAL_CHECKS = new Feature("the trial of a check", Format.V12);
+
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */
     public static final Feature NO_WAL_FOR_SERVERS = new Feature("refusing the servers' certificate", Format.V7);
 

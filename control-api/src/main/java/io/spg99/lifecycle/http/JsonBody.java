@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.http;
 
-import java.time.Duration;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +11,7 @@ import io.spg99.lifecycle.operation.PostgresChoice;
 import io.spg99.settings.Durations;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.time.ClusterClock;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
@@ -219,7 +219,8 @@ final class JsonBody {
     Optional<Duration> maxPause() {
         return value(
                 Change.MAX_PAUSE,
-                text -> Durations.parse(text).filter(limit -> limit.toSeconds() > 0 && limit.compareTo(LONGEST_PAUSE) <= 0),
+                text -> Durations.parse(text)
+                        .filter(limit -> limit.toSeconds() > 0 && limit.compareTo(LONGEST_PAUSE) <= 0),
                 "must be a duration from 1s to 1d, such as 30s or 5m");
     }
 

@@ -11,6 +11,7 @@ import io.spg99.lifecycle.operation.UpgradeReport;
 import io.spg99.lifecycle.operation.Use;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -23,14 +24,22 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
     List<Route> routes() {
         return List.of(Route.post("/v2/tenants/{tenant}/dbs/{database}/upgrade", this::upgrade)
                 .rightsOf(Use.UPGRADE)
-                .body(List.of(PostgresChoice.VERSION, Change.BUILD, Change.MAX_PAUSE, CHECK)));
+                .body(List.of(PostgresChoice.VERSION, Change.BUILD, Change.MAX_PAUSE, CHECK, UpgradeReport.TRIAL_ID)));
     }
 
     private CompletionStage<HttpResponse> upgrade(ApiRequest request) {
-        DatabaseOperations.Upgrade upgrade =
-                new DatabaseOperations.Upgrade(request.target(), request.body().postgres(), request.body().maxPause());
+        DatabaseOperations.Upgrade upgrade = new DatabaseOperations.Upgrade(
+                request.target(), request.body().postgres(), request.body().maxPause());
+        Optional<String> trialId = request.body()
+                .value(
+                        UpgradeReport.TRIAL_ID,
+                        id -> Optional.of(id).filter(text -> text.matches("[0-9a-f]{32}")),
+                        "must be that of an earlier answer");
         if (request.body().bool(CHECK).orElse(false)) {
-            return operations.check(request.asCaller(), upgrade).thenApply(UpgradeRoutes::unchanged);
+            return operations.check(request.asCaller(), upgrade, trialId).thenApply(UpgradeRoutes::unchanged);
+        }
+        if (trialId.isPresent()) {
+            throw ApiError.field(UpgradeReport.TRIAL_ID, "continues a check: send it with \"check\": true");
         }
         return operations.upgrade(request.asCaller(), upgrade).thenCompose(applied -> {
             int version = applied.view().postgresVersion();
@@ -44,7 +53,7 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
     /** The audit log has such a request, but the events must not show it as an upgrade. */
     private static HttpResponse unchanged(UpgradeReport report) {
         ObjectNode json = Json.MAPPER.valueToTree(report);
-        if (report.fromVersion() == report.postgresVersion()) {
+        if (report.fromVersion() == report.postgresVersion() && report.trial().isEmpty()) {
             json.put("message", "the database has PostgreSQL " + report.postgresVersion() + " already");
         }
         return Responses.ok(json).addAttribute(OperationLog.ROUTINE, true);

@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.operation;
 
-import java.time.Duration;
 import io.spg99.lifecycle.model.Profile;
 import io.spg99.settings.DatabaseSetting;
 import io.spg99.storage.postgres.PostgresMajor;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

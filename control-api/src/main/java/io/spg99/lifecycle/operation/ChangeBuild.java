@@ -64,7 +64,8 @@ record ChangeBuild(OperationServices services) {
                             .thenCompose(done -> services.histories()
                                     .restore(
                                             found.id(),
-                                            new Copy(source, true, Optional.of(build.name())).withMaxPause(build.maxPause()),
+                                            new Copy(source, true, Optional.of(build.name()))
+                                                    .withMaxPause(build.maxPause()),
                                             used.extensions()));
                 }));
     }

@@ -1,9 +1,9 @@
 package io.spg99.lifecycle.operation;
 
-import java.time.Duration;
 import io.spg99.lifecycle.catalog.Tenant;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Moment;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -97,7 +97,12 @@ public final class DatabaseOperations {
     }
 
     public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request) {
-        return run(caller, new UpgradeDatabase(services, caller, request)::check);
+        return check(caller, request, Optional.empty());
+    }
+
+    /** @param trialId that of an earlier report, whose trial was still running */
+    public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request, Optional<String> trialId) {
+        return run(caller, () -> new UpgradeDatabase(services, caller, request).check(trialId));
     }
 
     /** @deprecated these steps check no rights and record nothing; use the operations */

@@ -39,7 +39,12 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
     /** @param named the build that the request names */
     CompletionStage<UpgradeReport> run(Optional<String> named) {
         if (view.postgresVersion() == to.number()) {
-            return completedStage(report(view.history().postgresBuild(), ofState()));
+            return named.isEmpty() || named.equals(view.history().postgresBuild())
+                    ? completedStage(report(view.history().postgresBuild(), ofState()))
+                    : services.versions()
+                            .installed()
+                            .get()
+                            .thenApply(installed -> report(named, ofBuildChange(installed, named)));
         }
         return services.versions().installed().get().thenCompose(installed -> {
             Optional<String> build = installed.choose(to, named);
@@ -57,6 +62,17 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
                         .map(Obstacle::message)
                         .toList(),
                 Preflight.check(Action.UPGRADE, facts).losses());
+    }
+
+    /** The trial finds all other obstacles. The database is not woken, because its build may be gone. */
+    private List<Fact> ofBuildChange(InstalledBuilds installed, Optional<String> named) {
+        List<Fact> facts = new ArrayList<>(ofState());
+        if (installed.choose(to, named).isEmpty()) {
+            facts.add(new Fact.CannotUpgrade(
+                    String.valueOf(installed.refusal(to, named).getMessage())));
+        }
+        view.readers().slots().forEach(slot -> facts.add(new Fact.Slot(slot.name())));
+        return facts;
     }
 
     private List<Fact> ofNodes(InstalledBuilds installed, Optional<String> named) {

@@ -16,12 +16,16 @@ import java.util.concurrent.CompletionStage;
 /** Moves a database to a higher major version of PostgreSQL, if {@link UpgradeCheck} finds no obstacle. */
 record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperations.Upgrade request) {
 
-    CompletionStage<UpgradeReport> check() {
-        return prepare().thenCompose(check -> check.run(request.to().build()));
+    /** This also checks a change of build within the database's version. */
+    CompletionStage<UpgradeReport> check(Optional<String> trialId) {
+        long begun = System.nanoTime();
+        return prepare(true)
+                .thenCompose(check -> check.run(request.to().build())
+                        .thenCompose(report -> new UpgradeTrial(services, check, begun).addTo(report, trialId)));
     }
 
     CompletionStage<Applied> upgrade() {
-        return prepare()
+        return prepare(false)
                 .thenCompose(check -> check.run(request.to().build()).thenCompose(report -> {
                     List<String> obstacles = report.obstacles();
                     if (!obstacles.isEmpty()) {
@@ -39,7 +43,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                 }));
     }
 
-    private CompletionStage<UpgradeCheck> prepare() {
+    private CompletionStage<UpgradeCheck> prepare(boolean onlyChecks) {
         Rights.require(caller, Use.UPGRADE);
         services.requireHonoured(request.maxPause());
         return services.targets()
@@ -54,14 +58,16 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                                             PostgresChoice.VERSION,
                                             "field \"" + PostgresChoice.VERSION + "\" is missing"));
                             if (to.number() <= now.view().postgresVersion()) {
-                                requireNoChange(now.view(), to);
+                                PostgresChoice.requireVersionOf(now.view(), to);
+                                if (!onlyChecks) {
+                                    requireSameBuild(now.view(), to);
+                                }
                             }
                             return new UpgradeCheck(services, found, now.view(), to);
                         }));
     }
 
-    private void requireNoChange(DatabaseView view, PostgresMajor to) {
-        PostgresChoice.requireVersionOf(view, to);
+    private void requireSameBuild(DatabaseView view, PostgresMajor to) {
         Optional<String> build = request.to().build();
         if (build.isPresent() && !build.equals(view.history().postgresBuild())) {
             throw Refused.conflict(
@@ -79,7 +85,10 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                 .locate(Action.UPGRADE, check.found().row(), Moment.NOW, PostgresChoice.VERSION)
                 .thenCompose(source -> services.requireSupport(check.to())
                         .thenCompose(supported -> services.histories()
-                                .restore(check.found().id(), new Copy(source, true, report.postgresBuild()).withMaxPause(request.maxPause()))))
+                                .restore(
+                                        check.found().id(),
+                                        new Copy(source, true, report.postgresBuild())
+                                                .withMaxPause(request.maxPause()))))
                 .thenCompose(services::applied)
                 .thenApply(applied -> applied.losing(tables));
     }

@@ -73,7 +73,7 @@ class FormatTest {
                         Format.V11,
                         Set.of("POSTGRES_18", "JOBS", "CHOSEN_BUILD"),
                         Format.V12,
-                        Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE")),
+                        Set.of("CUT_LINEAGES", "CANCELLATION", "MAX_PAUSE", "TRIAL_CHECKS")),
                 features);
     }
 

@@ -173,6 +173,7 @@ record CommandRouter(
             case Points points -> perform(database, parts.historyEvents.onPoints(database, points));
             case ShowHistory show -> runNow(() -> parts.questions.onShow(database, show));
             case Restore restore -> perform(database, parts.restoration.onRestore(database, restore));
+            case Database.Try trial -> perform(database, parts.trials.onRequest(database, trial));
             case Database.Cancel cancel -> perform(database, parts.cancellation.onCancel(database, cancel));
             case ChangeGroup change ->
                 perform(

@@ -191,6 +191,10 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     public record Points(PointRequest request, ActorRef<HistoryReply> replyTo)
             implements HistoryRequest, LifecycleMessage {}
 
+    /** See {@link Histories#trial}. */
+    public record Try(String id, Optional<String> build, ActorRef<HistoryReply> replyTo)
+            implements HistoryRequest, LifecycleMessage {}
+
     /** See {@link Histories#restore}. */
     public record Restore(Copy from, List<String> extensions, ActorRef<DatabaseReply> replyTo)
             implements LifecycleRequest, LifecycleMessage {

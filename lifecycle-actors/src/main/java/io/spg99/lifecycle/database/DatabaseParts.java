@@ -16,6 +16,7 @@ import io.spg99.lifecycle.database.history.HistoryQuestions;
 import io.spg99.lifecycle.database.history.OperationCancellation;
 import io.spg99.lifecycle.database.history.Restoration;
 import io.spg99.lifecycle.database.history.TimelineSwitch;
+import io.spg99.lifecycle.database.history.TrialChecks;
 import io.spg99.lifecycle.database.job.JobScheduler;
 import io.spg99.lifecycle.database.provisioning.Creation;
 import io.spg99.lifecycle.database.provisioning.Deletions;
@@ -82,6 +83,7 @@ final class DatabaseParts {
     final HistoryQuestions questions;
     final FreshCheckpoints checkpoints;
     final HistoryEventHandler historyEvents;
+    final TrialChecks trials;
     final OperationCancellation cancellation;
 
     /** Makes the parts in the order of their dependencies. Only the pools refer to a later part, {@link Boot}. */
@@ -153,8 +155,14 @@ final class DatabaseParts {
         restoration = new Restoration(actor, pools, storage, status, stopping, archiving, timelineSwitch, projection);
         questions = new HistoryQuestions(actor, storage, archiving);
         checkpoints = new FreshCheckpoints(actor, computes, storage);
+        trials = new TrialChecks(actor, storage);
         historyEvents = new HistoryEventHandler(
-                actor, stopping, archiving, restoration, new Expiry(actor, storage, projection, deletions, disposal));
+                actor,
+                stopping,
+                archiving,
+                restoration,
+                trials,
+                new Expiry(actor, storage, projection, deletions, disposal));
         cancellation = new OperationCancellation(actor, status, restoration, historyEvents, creation, removal);
         waking = new Waking(
                 actor, requests, computes, pools, demand, boot, status, stopping, failover, restoration::holdsWakes);

@@ -49,6 +49,15 @@ public interface Histories {
     }
 
     /**
+     * Answers at once how the trial of a check stands. Only a node of format 12 knows this request.
+     *
+     * @param build if present, and if no trial has this ID, the database begins to try a move of its archive to it
+     */
+    default CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build) {
+        return CompletableFuture.completedStage(new HistoryReply.Conflict("this platform makes no trials"));
+    }
+
+    /**
      * Cancels a long operation of the database's actor. One that runs and cannot be cancelled is a conflict. Otherwise
      * the operation has ended, and its record says how. Only a node of format 12 knows this request.
      */

@@ -4,6 +4,7 @@ import io.spg99.lifecycle.LifecycleMessage;
 import io.spg99.lifecycle.model.History;
 import io.spg99.lifecycle.model.RestorePointView;
 import io.spg99.lifecycle.model.Source;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.message.MessageBounds;
 import java.time.Instant;
 import java.util.List;
@@ -24,6 +25,14 @@ public sealed interface HistoryReply extends LifecycleMessage {
     record Points(List<RestorePointView> points) implements HistoryReply {
         public Points {
             points = List.copyOf(points);
+        }
+    }
+
+    /** The trial of a check is still running, or has passed with these effects. One that has failed is a conflict. */
+    record Tried(boolean passed, List<BuildEffect> effects) implements HistoryReply {
+
+        public Tried {
+            effects = List.copyOf(effects);
         }
     }
 

@@ -284,6 +284,11 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     }
 
     @Override
+    public CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build) {
+        return askHistory(databaseId, replyTo -> new Database.Try(trialId, build, replyTo), askTimeout);
+    }
+
+    @Override
     public CompletionStage<DatabaseReply> cancel(String databaseId, String operationId) {
         return askRepeatable(databaseId, replyTo -> new Database.Cancel(operationId, replyTo), askTimeout);
     }

@@ -7,6 +7,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
+import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.RestorePoint;
@@ -32,7 +33,7 @@ import java.util.stream.Stream;
  * @param replacedAt when the current timeline replaced the one before it
  * @param branchedAt of a branch: the parent's moment at which it was made or last reset, if its time is known
  * @param former those that restores have left and that are still in the history, oldest first
- * @param abandoned the ids of the timelines of failed restores and removed points, until their objects are deleted
+ * @param abandoned the ids of the timelines of trials, failed restores and removed points, until their objects are deleted
  * @param broughtBackByBranch by the creation of a branch, until its timeline is replaced
  * @param points the restore points, in the order of their creation
  * @param maskedFrom where the last reset begins that has added or changed the script which the parent requires
@@ -161,8 +162,11 @@ public record Timelines(
                 failed);
     }
 
+    /** No abandoned timeline is deleted during a restore, so that of a trial can be listed from the start. */
     Timelines restoring(RestoreStarted restore) {
-        return withRestore(Optional.of(restore), abandoned, Optional.empty());
+        Stream<String> trial = restore.trial().map(Trial::timelineId).stream();
+        return withRestore(
+                Optional.of(restore), Stream.concat(abandoned.stream(), trial).toList(), Optional.empty());
     }
 
     Timelines restoreFailed(RestoreFailed event) {

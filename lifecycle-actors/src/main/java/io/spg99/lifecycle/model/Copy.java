@@ -1,8 +1,8 @@
 package io.spg99.lifecycle.model;
 
-import java.time.Duration;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.spg99.storage.history.Preparation;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -67,6 +67,10 @@ public record Copy(
 
     public Copy with(Optional<Preparation> changed) {
         return new Copy(source, keepPasswords, build, changed, groupMove, template, maxPause);
+    }
+
+    public Copy withBuild(Optional<String> other) {
+        return new Copy(source, keepPasswords, other, preparation, groupMove, template, maxPause);
     }
 
     public Copy withMaxPause(Optional<Duration> limit) {

@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database;
 
-import java.time.Duration;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -26,6 +25,7 @@ import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.SafekeeperGroup;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -224,25 +224,30 @@ class DatabaseCancellationTest {
 
     @TestFactory
     Stream<DynamicTest> anUpgradeEndsAtItsMaxPause_whichARestartDoesNotExtend() {
-        return Stream.of(false, true).map(restart -> DynamicTest.dynamicTest("restart: " + restart, () -> {
-            Scene scene = new Scene();
-            List<Runnable> steps = scene.upgrade(TO_18.withMaxPause(Optional.of(Duration.ofSeconds(60))));
-            steps.subList(0, steps.size() - 1).forEach(Runnable::run);
-            scene.world.timePasses(Duration.ofSeconds(50));
-            scene.world.awaitIdle();
-            if (restart) {
-                scene.world.restart();
-                scene.world.deliver(InternalMessage.Wake.INSTANCE);
-                scene.awaitSeal();
-            }
-            assertFalse(scene.wrote(DatabaseEvent.RestoreFailed.class));
+        return Stream.of(false, true)
+                .map(restart -> DynamicTest.dynamicTest("restart: " + restart, () -> {
+                    Scene scene = new Scene();
+                    List<Runnable> steps = scene.upgrade(TO_18.withMaxPause(Optional.of(Duration.ofSeconds(60))));
+                    steps.subList(0, steps.size() - 1).forEach(Runnable::run);
+                    scene.world.timePasses(Duration.ofSeconds(50));
+                    scene.world.awaitIdle();
+                    if (restart) {
+                        scene.world.restart();
+                        scene.world.deliver(InternalMessage.Wake.INSTANCE);
+                        scene.awaitSeal();
+                    }
+                    assertFalse(scene.wrote(DatabaseEvent.RestoreFailed.class));
 
-            scene.world.timePasses(Duration.ofSeconds(11));
+                    scene.world.timePasses(Duration.ofSeconds(11));
 
-            String error = scene.world.catalog.awaitOperation(Kind.UPGRADE, State.FAILED).error().orElseThrow();
-            assertTrue(error.endsWith("max_pause of 60 s"), error);
-            scene.assertOpensOnItsTimeline();
-        }));
+                    String error = scene.world
+                            .catalog
+                            .awaitOperation(Kind.UPGRADE, State.FAILED)
+                            .error()
+                            .orElseThrow();
+                    assertTrue(error.endsWith("max_pause of 60 s"), error);
+                    scene.assertOpensOnItsTimeline();
+                }));
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.spg99.storage.history.Commits;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.history.Retained;
 import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.TimelineHistories;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.safekeeper.WalSource;
@@ -53,6 +54,16 @@ final class FakeHistories implements TimelineHistories {
 
     volatile boolean bucketAway;
 
+    /** Otherwise the test answers the seals of trials too. */
+    volatile boolean passesTrials = true;
+
+    static HistoryAnswer.OfSeal passed(SealRequest trial) {
+        String build = trial.build().orElseThrow();
+        String image = (build.startsWith("18-") ? "pg18.6-of-" : "pg17.11-on-") + build;
+        return new HistoryAnswer.SealMade(new Sealed(
+                image, Samples.RESTORED.timeline(), trial.cut().archived(), Optional.empty(), List.of(), 10));
+    }
+
     /** The commit time from which the last collection has kept the history. */
     volatile Instant keptFrom = Instant.MIN;
 
@@ -92,6 +103,9 @@ final class FakeHistories implements TimelineHistories {
 
     @Override
     public CompletionStage<HistoryAnswer.OfSeal> seal(SealRequest request) {
+        if (passesTrials && request.trial().isPresent()) {
+            return CompletableFuture.completedStage(passed(request));
+        }
         return add(seals, request);
     }
 

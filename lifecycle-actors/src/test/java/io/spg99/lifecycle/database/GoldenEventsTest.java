@@ -161,6 +161,13 @@ class GoldenEventsTest {
     }
 
     @Test
+    void aTrialAndAMaxPauseAreRead() throws Exception {
+        Copy from = new Copy(Samples.SOURCE, true).withMaxPause(Optional.of(Duration.ofSeconds(30)));
+        DatabaseEvent.Trial trial = new DatabaseEvent.Trial("2".repeat(32), "18-icu78-lz4", new Lsn(8));
+        check(new RestoreStarted("1".repeat(32), from, Samples.AT, Optional.of(trial)), ".trial");
+    }
+
+    @Test
     void aCancellationIsRead() throws Exception {
         check(new RestoreFailed("it was cancelled", Samples.AT, true), ".cancelled");
     }

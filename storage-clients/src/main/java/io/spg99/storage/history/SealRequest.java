@@ -22,6 +22,7 @@ import java.util.Optional;
  * @param passwords those that the roles get: for a reset the ones that were set in the database, and those of shared roles
  * @param shared for a branch with passwords; empty if its parent can share no roles, and from an earlier release
  * @param libraries the database's {@code preload_libraries}, if the seal runs the tenant's code
+ * @param trial present if the seal only tries a move to another build, and no client waits for it
  */
 public record SealRequest(
         TimelineId timeline,
@@ -35,7 +36,8 @@ public record SealRequest(
         Optional<Prepare> prepare,
         List<RoleLogin> passwords,
         Optional<SharedLogins> shared,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries) {
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> libraries,
+        @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Trial> trial) {
 
     /** With the longest verifiers and scripts, this many fit into a message between nodes. */
     public static final int MOST_PASSWORDS = 200;
@@ -45,6 +47,37 @@ public record SealRequest(
         passwords = List.copyOf(Objects.requireNonNullElse(passwords, List.of()));
         shared = Objects.requireNonNullElse(shared, Optional.empty());
         libraries = List.copyOf(Objects.requireNonNullElse(libraries, List.of()));
+        trial = Objects.requireNonNullElse(trial, Optional.empty());
+    }
+
+    /** The seal is no trial. */
+    public SealRequest(
+            TimelineId timeline,
+            String image,
+            TimelineBase source,
+            Cut cut,
+            Lsn notBefore,
+            Contents contents,
+            TimelineOwner owner,
+            Optional<String> build,
+            Optional<Prepare> prepare,
+            List<RoleLogin> passwords,
+            Optional<SharedLogins> shared,
+            List<String> libraries) {
+        this(
+                timeline,
+                image,
+                source,
+                cut,
+                notBefore,
+                contents,
+                owner,
+                build,
+                prepare,
+                passwords,
+                shared,
+                libraries,
+                Optional.empty());
     }
 
     /** The seal preloads no library of the database. */
@@ -125,7 +158,8 @@ public record SealRequest(
 
     public SealRequest withPasswords(List<RoleLogin> kept) {
         return new SealRequest(
-                timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared, libraries);
+                timeline, image, source, cut, notBefore, contents, owner, build, prepare, kept, shared, libraries,
+                trial);
     }
 
     /** Any other seal runs none of the tenant's code, so a missing library never keeps it from restoring a database. */
@@ -134,7 +168,29 @@ public record SealRequest(
                 ? this
                 : new SealRequest(
                         timeline, image, source, cut, notBefore, contents, owner, build, prepare, passwords, shared,
-                        names);
+                        names, trial);
+    }
+
+    public SealRequest asTrial(Trial kind) {
+        return new SealRequest(
+                timeline,
+                image,
+                source,
+                cut,
+                notBefore,
+                contents,
+                owner,
+                build,
+                prepare,
+                passwords,
+                shared,
+                libraries,
+                Optional.of(kind));
+    }
+
+    /** Returns false if the seal must neither rebuild an index nor analyze a table. */
+    public boolean rebuilds() {
+        return !trial.equals(Optional.of(Trial.CHECK));
     }
 
     public SealRequest withShared(SharedLogins logins) {
@@ -150,7 +206,8 @@ public record SealRequest(
                 prepare,
                 passwords,
                 Optional.of(logins),
-                libraries);
+                libraries,
+                trial);
     }
 
     /**
@@ -182,6 +239,14 @@ public record SealRequest(
         }
     }
 
+    /** The timeline of a trial is only ever deleted. */
+    public enum Trial {
+        /** The seal does all that the move will do. */
+        WHOLE,
+        /** The seal leaves out the steps whose time grows with the tables, so its indexes may be wrong. */
+        CHECK
+    }
+
     /** What happens to the things that must not exist twice. */
     public enum Contents {
         /** A restore or a recovery keeps passwords and prepared transactions. */
@@ -205,6 +270,6 @@ public record SealRequest(
     public SealRequest withCut(Cut other) {
         return new SealRequest(
                 timeline, image, source, other, notBefore, contents, owner, build, prepare, passwords, shared,
-                libraries);
+                libraries, trial);
     }
 }

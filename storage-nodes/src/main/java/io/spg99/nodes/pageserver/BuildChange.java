@@ -110,10 +110,12 @@ record BuildChange(Connection tenant, String build) {
      * Returns what it has found. Blocks.
      *
      * @param sameIcu whether both builds are known to have the same version of ICU
+     * @param rebuilds false if indexes are only listed
      * @param limit for each statement
      * @throws SealRefusedException if the database cannot run on this build
      */
-    static BuildEffects run(Path socket, String build, boolean sameIcu, Duration limit) throws IOException {
+    static BuildEffects run(Path socket, String build, boolean sameIcu, boolean rebuilds, Duration limit)
+            throws IOException {
         return refusingErrors(build, () -> {
             try (Connection tenant = openTenant(socket, limit)) {
                 BuildChange change = new BuildChange(tenant, build);
@@ -121,7 +123,7 @@ record BuildChange(Connection tenant, String build) {
                 // An operator may have replaced the old build since the indexes were built.
                 boolean icuChanges =
                         !sameIcu || !column(tenant, OUTDATED_COLLATIONS).isEmpty();
-                return change.adapt(change.findEffects(false, icuChanges));
+                return change.adapt(change.findEffects(false, icuChanges), rebuilds);
             }
         });
     }
@@ -173,7 +175,7 @@ record BuildChange(Connection tenant, String build) {
     }
 
     /** Checks the compression, and rebuilds indexes: those that were found, and those that may use a missing method. */
-    BuildEffects adapt(BuildEffects found) throws SQLException, SealRefusedException {
+    BuildEffects adapt(BuildEffects found, boolean rebuilds) throws SQLException, SealRefusedException {
         BuildEffects effects = found;
         if (!column(tenant, LACKS_LZ4).isEmpty()) {
             refuseLz4();
@@ -182,8 +184,10 @@ record BuildChange(Connection tenant, String build) {
 
         execute(tenant, REFRESH_COLLATIONS);
         execute(tenant, TenantDatabase.REFRESH_COLLATION);
-        for (String index : effects.names(BuildEffects.Kind.REBUILT_INDEX)) {
-            IndexRebuild.run(tenant, index);
+        if (rebuilds) {
+            for (String index : effects.names(BuildEffects.Kind.REBUILT_INDEX)) {
+                IndexRebuild.run(tenant, index);
+            }
         }
         return effects;
     }

@@ -193,7 +193,9 @@ final class MajorUpgrade {
             BuildEffects effects = BuildChange.refusingErrors(
                     statements.build(),
                     () -> statements.finish(
-                            server.socket(), prepared.orElseThrow().effects()));
+                            server.socket(),
+                            prepared.orElseThrow().effects(),
+                            timeline.request().rebuilds()));
             server.shutDown();
             times.ended("statements");
             return effects;

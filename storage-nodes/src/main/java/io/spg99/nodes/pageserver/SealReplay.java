@@ -233,7 +233,8 @@ record SealReplay(
             times.ended("sql");
             List<BuildEffect> effects = List.of();
             if (request.build().isPresent() && upgrade.isEmpty()) {
-                effects = BuildChange.run(server.socket(), request.build().get(), keepsIcu(replay), deadline)
+                effects = BuildChange.run(
+                                server.socket(), request.build().get(), keepsIcu(replay), request.rebuilds(), deadline)
                         .describe();
                 times.ended("indexes");
             }

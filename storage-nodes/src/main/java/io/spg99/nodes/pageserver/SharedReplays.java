@@ -72,6 +72,9 @@ final class SharedReplays {
     /** A move to another build can rebuild indexes for minutes, which must delay no branch. */
     private final Semaphore moves = new Semaphore(servers.availablePermits(), true);
 
+    /** Trials and rehearsals take as long, and must not delay a move, whose database is closed. */
+    private final Semaphore trials = new Semaphore(servers.availablePermits(), true);
+
     /** The least recently used one first. Guarded by this. */
     private final SequencedMap<Key, Moment> moments = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -88,9 +91,15 @@ final class SharedReplays {
         }
         return isPlainBranch(request)
                 ? (start, wal) -> new Attempt(moment(key(request, start, wal)), replay, ownName.get(), start, wal).run()
-                : (start, wal) -> with(
-                                request.build().isPresent() ? moves : servers, () -> replay.run(start, wal, ownName))
+                : (start, wal) -> with(permitsFor(request), () -> replay.run(start, wal, ownName))
                         .origin();
+    }
+
+    private Semaphore permitsFor(SealRequest request) {
+        if (request.build().isEmpty()) {
+            return servers;
+        }
+        return request.trial().isPresent() || request.contents().isBranch() ? trials : moves;
     }
 
     /** Comparing whole requests keeps out every further option that makes a result differ. */

@@ -130,7 +130,7 @@ record UpgradeStatements(String build, Duration limit) {
     }
 
     /** Runs on the new version, and adds to what the old one has found. */
-    BuildEffects finish(Path socket, BuildEffects found) throws SQLException, IOException {
+    BuildEffects finish(Path socket, BuildEffects found, boolean rebuilds) throws SQLException, IOException {
         try (Connection agent = AgentSession.open(socket, "template1", "", limit);
                 // This session begins before the tenant's defaults are back.
                 Connection tenant = AgentSession.open(socket, AgentSession.UNNAMED_DATABASE, "", limit)) {
@@ -140,9 +140,11 @@ record UpgradeStatements(String build, Duration limit) {
             execute(tenant, CORRECT_INITIAL_PRIVILEGES);
             execute(tenant, SHOW_DOMAIN_CHECKS);
 
-            BuildEffects effects = new BuildChange(tenant, build).adapt(found.plus(notUpdated));
-            for (String analysis : column(tenant, ANALYSES)) {
-                analyze(tenant, analysis);
+            BuildEffects effects = new BuildChange(tenant, build).adapt(found.plus(notUpdated), rebuilds);
+            if (rebuilds) {
+                for (String analysis : column(tenant, ANALYSES)) {
+                    analyze(tenant, analysis);
+                }
             }
             return effects;
         }

@@ -256,7 +256,7 @@ class BuildEffectsTest {
                             database, "SELECT enumvals FROM pg_settings WHERE name = 'default_toast_compression'")
                     .contains("lz4");
 
-            BuildEffects effects = new BuildChange(database, "new").adapt(find(database, false, true));
+            BuildEffects effects = new BuildChange(database, "new").adapt(find(database, false, true), true);
 
             assertEquals(lacksLz4 ? List.of("public.t_long_key") : List.of(), effects.names(REBUILT_INDEX));
         }

@@ -197,8 +197,35 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
         }
     }
 
-    /** The writer goes on serving while {@code timelineId} is sealed. */
-    record RestoreStarted(String timelineId, Copy from, Instant at) implements DatabaseEvent {}
+    /**
+     * The writer goes on serving while {@code timelineId} is sealed, except in a move. A move to another build has two
+     * such events: one with its trial, and one without it, from which on no writer starts.
+     */
+    record RestoreStarted(
+            String timelineId,
+            Copy from,
+            Instant at,
+            @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Trial> trial)
+            implements DatabaseEvent {
+
+        public RestoreStarted(String timelineId, Copy from, Instant at) {
+            this(timelineId, from, at, Optional.empty());
+        }
+
+        /** Returns the copy with its build. */
+        public Copy wanted() {
+            return trial.map(tried -> from.withBuild(Optional.of(tried.build())))
+                    .orElse(from);
+        }
+    }
+
+    /**
+     * The seal of a move that is made first, on a timeline of its own and while the writer serves.
+     *
+     * @param build is missing from the event's copy, so that an earlier release fails instead of beginning the move
+     * @param cut the end of the archive at the request
+     */
+    record Trial(String timelineId, String build, Lsn cut) {}
 
     /** The database keeps its timeline. The new one is deleted afterwards. */
     record RestoreFailed(
@@ -236,7 +263,10 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     /** A restore point was requested, was sealed, or has another expiry. */
     record RestorePointSet(RestorePoint point, Instant at) implements DatabaseEvent {}
 
-    /** The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. */
+    /**
+     * The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. The trial of a check
+     * uses this event too, to have its timeline deleted.
+     */
     record RestorePointRemoved(String timelineId, Instant at) implements DatabaseEvent {}
 
     /** Users see the database as deleted. It starts no writer, and keeps its data until {@code purgeAt}. */

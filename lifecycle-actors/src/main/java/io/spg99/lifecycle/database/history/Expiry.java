@@ -91,10 +91,11 @@ public final class Expiry {
     }
 
     /** Starts what is due, and sets the timer for the rest. A seal in progress keeps the moment that it needs. */
-    void proceed(Existing database) {
+    void proceed(Existing database, boolean checkSeals) {
         HistoryPlan plan = plan(database);
         Instant now = actor.now();
         boolean may = database.lifecycle() != Lifecycle.CREATING
+                && !checkSeals
                 && database.timelines().unsealedPoint().isEmpty()
                 && !TimelineFacts.isBeingReplaced(database, actor.services());
         Optional<Instant> former = plan.formerDueAt(stamp -> STAMPS.settle(stamp, now))

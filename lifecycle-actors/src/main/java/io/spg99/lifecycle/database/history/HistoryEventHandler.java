@@ -23,15 +23,22 @@ public final class HistoryEventHandler {
     private final Stopping stopping;
     private final Archiving archiving;
     private final Restoration restoration;
+    private final TrialChecks trials;
     private final Expiry expiry;
     private final RestorePoints points;
 
     public HistoryEventHandler(
-            DatabaseContext actor, Stopping stopping, Archiving archiving, Restoration restoration, Expiry expiry) {
+            DatabaseContext actor,
+            Stopping stopping,
+            Archiving archiving,
+            Restoration restoration,
+            TrialChecks trials,
+            Expiry expiry) {
         this.actor = actor;
         this.stopping = stopping;
         this.archiving = archiving;
         this.restoration = restoration;
+        this.trials = trials;
         this.expiry = expiry;
         this.points = new RestorePoints(actor, restoration.operations());
     }
@@ -62,6 +69,7 @@ public final class HistoryEventHandler {
             case HistoryEvent.CommitsChecked checked -> Step.act(() -> archiving.onCommitsChecked(database, checked));
             case HistoryEvent.Archived archived -> archiving.onArchived(database, archived);
             case HistoryEvent.SealEnded ended -> restoration.onSealEnded(database, ended);
+            case HistoryEvent.CheckSealEnded ended -> Step.act(() -> trials.onSealEnded(ended));
             case HistoryEvent.PointSealEnded ended -> points.onSealEnded(database, ended);
             case HistoryEvent.MoveProbed probed -> restoration.onMoveProbed(database, probed);
             case HistoryEvent.Collected collected -> expiry.onCollected(database, collected);
@@ -79,7 +87,7 @@ public final class HistoryEventHandler {
         if (deletion.isPresent()) {
             return deletion.get();
         }
-        expiry.proceed(database);
+        expiry.proceed(database, trials.isRunning());
         // This comes second, so that it finds every point for which the expiry has set no timer.
         Optional<Step.Go> expiredPoint = points.proceed(database);
         if (expiredPoint.isPresent()) {

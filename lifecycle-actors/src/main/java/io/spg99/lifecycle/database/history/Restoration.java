@@ -12,6 +12,7 @@ import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.history.RestoreStage.Trigger;
@@ -64,6 +65,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  *
  * <p>A move must keep every commit, so it ends the writer first and seals the complete archive. No writer starts from
  * {@code RestoreStarted} until the move has ended. Only a move out of a lost Safekeeper group seals without their promises.
+ * A move to another build is first tried while the writer serves, and a second {@code RestoreStarted} ends that trial.
  */
 public final class Restoration {
 
@@ -145,8 +147,12 @@ public final class Restoration {
     /** Returns true while no writer may start on the current timeline. */
     public boolean holdsWakes(Existing database) {
         return stage.isSwitching()
-                || running(database).filter(Moves::isMove).isPresent()
+                || (running(database).filter(Moves::isMove).isPresent() && !isInTrial(database))
                 || TimelineFacts.needsRecovery(database, actor.services());
+    }
+
+    private boolean isInTrial(Existing database) {
+        return TimelineFacts.isInTrial(database, actor.services());
     }
 
     OperationTracker operations() {
@@ -158,7 +164,7 @@ public final class Restoration {
         return database.timelines()
                 .restoring()
                 .filter(restore -> !TimelineFacts.needsRecovery(database, actor.services()))
-                .map(RestoreStarted::from);
+                .map(RestoreStarted::wanted);
     }
 
     private Action action(Existing database) {
@@ -222,6 +228,7 @@ public final class Restoration {
     private Step.Go start(
             Existing database, Copy from, SafekeeperGroup group, List<String> used, ActorRef<DatabaseReply> replyTo) {
         String what = Moves.describe(database, from);
+        Optional<Trial> trial = from.build().map(build -> SealPlans.newTrial(database, storage.known(database), build));
         return Step.go(
                 what + " requested",
                 state -> {
@@ -239,7 +246,11 @@ public final class Restoration {
                         actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
                     }
                 },
-                new RestoreStarted(SealPlans.id(UUID.randomUUID()).in(group).value(), from, actor.now()));
+                new RestoreStarted(
+                        SealPlans.id(UUID.randomUUID()).in(group).value(),
+                        from.withBuild(Optional.empty()),
+                        actor.now(),
+                        trial));
     }
 
     /** Tells the caller how things stand, if one waits. */
@@ -266,7 +277,7 @@ public final class Restoration {
                 paused
                         ? Step.NOTHING
                         : Step.act(() -> request(database).ifPresent(request -> begin(database, request)));
-            case CHECKING, SEALING -> Step.NOTHING;
+            case CHECKING, TRYING, SEALING -> Step.NOTHING;
             case QUIESCING, QUIESCING_FROZEN -> paused && !database.isAsleep() ? Step.NOTHING : quiesce(database);
             case SWITCHING, SWITCHING_FROZEN ->
                 paused && !database.isAsleep() ? Step.NOTHING : switchOver(database, seal.orElseThrow());
@@ -276,7 +287,7 @@ public final class Restoration {
     /** The time counts from the event, so that a restart of the actor does not extend it. */
     private void watchPause(Existing database) {
         Optional<Duration> limit = running(database).flatMap(Copy::maxPause);
-        if (limit.isPresent() && !actor.timers().isActive(Timer.MAX_PAUSE)) {
+        if (limit.isPresent() && !isInTrial(database) && !actor.timers().isActive(Timer.MAX_PAUSE)) {
             Duration passed = Duration.between(
                     database.timelines().restoring().orElseThrow().at(), actor.now());
             long millis = limit.get().toMillis();
@@ -311,7 +322,32 @@ public final class Restoration {
         return checks.check(database, running(database), facts.value())
                 .obstacle()
                 .map(obstacle -> fail(database, obstacle.message()))
-                .orElseGet(() -> Step.act(() -> startQuiescing(database)));
+                .orElseGet(() -> Step.act(() -> {
+                    if (isInTrial(database)) {
+                        startTrial(request(database).orElseThrow());
+                    } else {
+                        startQuiescing(database);
+                    }
+                }));
+    }
+
+    private void startTrial(SealRequest request) {
+        advance(Trigger.TRY);
+        actor.pipe(
+                () -> Seals.make(actor, request, Optional.empty()),
+                outcome -> new HistoryEvent.SealEnded(request.timeline(), outcome));
+    }
+
+    private Step.Go onTrialPassed(Existing database) {
+        RestoreStarted move = database.timelines().restoring().orElseThrow();
+        return Step.go(
+                "the trial has passed",
+                state -> {
+                    failures = 0;
+                    status.setRestoreTrouble(Optional.empty());
+                    startQuiescing(state);
+                },
+                new RestoreStarted(move.timelineId(), move.wanted(), actor.now()));
     }
 
     private void startQuiescing(Existing database) {
@@ -367,7 +403,7 @@ public final class Restoration {
     }
 
     Step.Go onSealEnded(Existing database, HistoryEvent.SealEnded ended) {
-        if (!awaits(RestoreStage.SEALING, ended.timeline())) {
+        if (!awaits(RestoreStage.SEALING, ended.timeline()) && !awaits(RestoreStage.TRYING, ended.timeline())) {
             return actor.ignoreStale(ended);
         }
         return switch (ended.outcome()) {
@@ -381,7 +417,8 @@ public final class Restoration {
             case Outcome.Ok<SealResult> ok ->
                 switch (ok.value()) {
                     case SealResult.Refused refused -> onSealFailed(database, refused.reason(), true);
-                    case SealResult.Made made -> onSealMade(database, made);
+                    case SealResult.Made made ->
+                        stage == RestoreStage.TRYING ? onTrialPassed(database) : onSealMade(database, made);
                 };
         };
     }
@@ -528,7 +565,9 @@ public final class Restoration {
     }
 
     private Step.Go fail(Existing database, String cause) {
-        String reason = "the " + describe(database) + " has failed, and the database is unchanged: " + cause;
+        String step = stage == RestoreStage.TRYING ? " in its trial" : "";
+        String reason =
+                "the " + describe(database) + " has failed" + step + ", and the database is unchanged: " + cause;
         return giveUp(database, new RestoreFailed(reason, actor.now()));
     }
 
@@ -540,7 +579,8 @@ public final class Restoration {
 
     /** {@link Expiry} deletes the new timeline too, but may wait for other work. */
     private Step.Go stoppingSeal(Supplier<Step.Go> end) {
-        Optional<TimelineId> sealing = awaited.filter(timeline -> stage == RestoreStage.SEALING);
+        Optional<TimelineId> sealing =
+                awaited.filter(timeline -> stage == RestoreStage.SEALING || stage == RestoreStage.TRYING);
         return end.get().andThen(state -> sealing.ifPresent(timeline -> Seals.stop(actor, timeline)));
     }
 

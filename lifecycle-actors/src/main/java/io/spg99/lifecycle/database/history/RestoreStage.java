@@ -8,6 +8,8 @@ enum RestoreStage {
     IDLE,
     /** A move finds out whether its build and the bucket are there, before it disturbs any client. */
     CHECKING,
+    /** A move to another build is sealed on a timeline of its own, while the writer serves. */
+    TRYING,
     /** A move ends the writer before its seal. */
     QUIESCING,
     /** The same, after the pools were told to hold new transactions back. */
@@ -20,6 +22,7 @@ enum RestoreStage {
 
     enum Trigger {
         CHECK,
+        TRY,
         QUIESCE,
         FREEZE,
         SEAL,
@@ -38,6 +41,9 @@ enum RestoreStage {
             new Row(IDLE, Trigger.QUIESCE, QUIESCING),
             new Row(CHECKING, Trigger.QUIESCE, QUIESCING),
             new Row(CHECKING, Trigger.RETRY, IDLE),
+            new Row(CHECKING, Trigger.TRY, TRYING),
+            new Row(TRYING, Trigger.QUIESCE, QUIESCING),
+            new Row(TRYING, Trigger.RETRY, IDLE),
             new Row(QUIESCING, Trigger.FREEZE, QUIESCING_FROZEN),
             new Row(QUIESCING, Trigger.SEAL, SEALING),
             new Row(QUIESCING_FROZEN, Trigger.SEAL, SEALING),

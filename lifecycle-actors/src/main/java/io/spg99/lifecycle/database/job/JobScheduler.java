@@ -226,7 +226,9 @@ public final class JobScheduler {
             due = Optional.empty();
         }
         handoff.onJobs(busyJob());
-        boolean held = stopping.isLeaving() || TimelineFacts.isBeingReplaced(database, actor.services());
+        boolean held = stopping.isLeaving()
+                || (TimelineFacts.isBeingReplaced(database, actor.services())
+                        && !TimelineFacts.isInTrial(database, actor.services()));
         if (due.isPresent() && !held && database.isAsleep()) {
             wakeInTurn(database, due.get());
         } else {

@@ -31,6 +31,8 @@ public sealed interface HistoryEvent {
 
     record SealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
+    record CheckSealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
+
     record PointSealEnded(TimelineId timeline, Outcome<SealResult> outcome) implements HistoryEvent {}
 
     record Collected(

@@ -87,6 +87,9 @@ final class StateOperations {
     }
 
     private static String progress(Existing database, Kind kind) {
+        if (database.timelines().restoring().flatMap(RestoreStarted::trial).isPresent()) {
+            return "trying it on a hidden branch, while the database is open";
+        }
         if (database.lifecycle() == Lifecycle.STOPPING) {
             return "stopping the writer";
         }
@@ -112,7 +115,7 @@ final class StateOperations {
     }
 
     private static LongOperation restore(DatabaseSpec spec, RestoreStarted restore) {
-        Copy from = restore.from();
+        Copy from = restore.wanted();
         Kind kind = Kind.valueOf(Action.of(from, spec.databaseId()).name());
         Optional<String> target = from.build()
                 .or(() -> from.groupMove().map(move -> move.to().toString()))

@@ -4,6 +4,7 @@ import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Timelines;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
+import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Measures;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.database.message.SealResult;
@@ -51,6 +52,9 @@ public final class SealPlans {
     }
 
     public static SealRequest restore(Existing database, Measures known, RestoreStarted restore) {
+        if (restore.trial().isPresent()) {
+            return trial(database, restore.trial().get(), SealRequest.Trial.WHOLE);
+        }
         if (restore.from().build().isPresent() || restore.from().groupMove().isPresent()) {
             return move(database, known, restore);
         }
@@ -60,6 +64,26 @@ public final class SealPlans {
                 restore.from(),
                 beyond(database, known),
                 keptBuild(database, restore.from().source()));
+    }
+
+    /** Plans a trial of all that is archived. */
+    public static Trial newTrial(Existing database, Measures known, String build) {
+        return new Trial(id(UUID.randomUUID()).value(), build, Window.archivedEnd(database, known));
+    }
+
+    public static SealRequest trial(Existing database, Trial trial, SealRequest.Trial kind) {
+        Base base = database.made();
+        return new SealRequest(
+                        new TimelineId(trial.timelineId()),
+                        base.image(),
+                        base.timeline(),
+                        new SealRequest.Cut(trial.cut(), Optional.of(trial.cut()), Optional.empty()),
+                        Lsn.ZERO,
+                        SealRequest.Contents.UNCHANGED,
+                        owner(database),
+                        Optional.of(trial.build()))
+                .withLibraries(database.spec().tunables().libraries())
+                .asTrial(kind);
     }
 
     /** A branch that was created to try a higher version is upgraded again at each reset. */

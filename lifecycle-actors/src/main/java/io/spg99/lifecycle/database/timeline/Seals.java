@@ -1,12 +1,11 @@
 package io.spg99.lifecycle.database.timeline;
 
-import io.spg99.storage.wal.TimelineId;
-import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.compute.generation.GenerationEvent.Login;
 import io.spg99.compute.image.ImageKeys;
 import io.spg99.lifecycle.database.DatabaseCatalog;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.context.DatabaseContext;
+import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.storage.agent.RoleLogin;
@@ -16,6 +15,7 @@ import io.spg99.storage.history.Sealed;
 import io.spg99.storage.history.SharedLogins;
 import io.spg99.storage.postgres.PostgresMajor;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.wal.TimelineId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

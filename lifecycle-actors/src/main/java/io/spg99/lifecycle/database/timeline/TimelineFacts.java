@@ -4,6 +4,7 @@ import io.spg99.lifecycle.database.DatabaseServices;
 import io.spg99.lifecycle.database.DatabaseState.Existing;
 import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.StoredArchive;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.Measures;
 
 /** Facts about a database's timeline that several parts of its actor derive from the persistent state. */
@@ -22,6 +23,12 @@ public final class TimelineFacts {
                 || needsRecovery(database, services)
                 || (database.lifecycle() == Lifecycle.CREATING
                         && database.timelines().replacedAt().isPresent());
+    }
+
+    /** Returns true while a move to another build is tried, which the database's clients must not notice. */
+    public static boolean isInTrial(Existing database, DatabaseServices services) {
+        return database.timelines().restoring().flatMap(RestoreStarted::trial).isPresent()
+                && !needsRecovery(database, services);
     }
 
     /** Returns true if no generation runs, and object storage has all WAL of the timeline. */

@@ -10,14 +10,15 @@ import org.junit.jupiter.api.Test;
 class RestoreStageTest {
 
     private static final String EXPECTED = """
-            stage             CHECK     QUIESCE    FREEZE            SEAL     SEALED     RETRY  REPLACED  GIVE_UP
-            IDLE              CHECKING  QUIESCING  -                 SEALING  -          -      -         IDLE
-            CHECKING          -         QUIESCING  -                 -        -          IDLE   -         IDLE
-            QUIESCING         -         -          QUIESCING_FROZEN  SEALING  -          -      -         IDLE
-            QUIESCING_FROZEN  -         -          -                 SEALING  -          -      -         IDLE
-            SEALING           -         -          -                 -        SWITCHING  IDLE   -         IDLE
-            SWITCHING         -         -          SWITCHING_FROZEN  -        -          -      IDLE      IDLE
-            SWITCHING_FROZEN  -         -          -                 -        -          -      IDLE      IDLE
+            stage             CHECK     TRY     QUIESCE    FREEZE            SEAL     SEALED     RETRY  REPLACED  GIVE_UP
+            IDLE              CHECKING  -       QUIESCING  -                 SEALING  -          -      -         IDLE
+            CHECKING          -         TRYING  QUIESCING  -                 -        -          IDLE   -         IDLE
+            TRYING            -         -       QUIESCING  -                 -        -          IDLE   -         IDLE
+            QUIESCING         -         -       -          QUIESCING_FROZEN  SEALING  -          -      -         IDLE
+            QUIESCING_FROZEN  -         -       -          -                 SEALING  -          -      -         IDLE
+            SEALING           -         -       -          -                 -        SWITCHING  IDLE   -         IDLE
+            SWITCHING         -         -       -          SWITCHING_FROZEN  -        -          -      IDLE      IDLE
+            SWITCHING_FROZEN  -         -       -          -                 -        -          -      IDLE      IDLE
             """;
 
     @Test

@@ -52,9 +52,6 @@ public final class HistoryClient implements TimelineHistories {
     /** Chooses a Pageserver for the system database, whose timeline only a reader of the bucket knows. */
     private static final TimelineId ANY_TIMELINE = new TimelineId("0".repeat(32));
 
-    private static final Supplier<CompletionStage<Boolean>> ALWAYS_WANTED =
-            () -> CompletableFuture.completedStage(true);
-
     private final PageserverDirectory pageservers;
     private final Scheduler scheduler;
 
@@ -134,7 +131,11 @@ public final class HistoryClient implements TimelineHistories {
 
     /** Verifies or repairs a database, which can take hours. */
     public CompletionStage<IntegrityReport> inspect(Inspection inspection) {
-        return inspect(inspection, ALWAYS_WANTED);
+        return inspect(inspection, HistoryClient::alwaysWanted);
+    }
+
+    private static CompletionStage<Boolean> alwaysWanted() {
+        return CompletableFuture.completedStage(true);
     }
 
     /** @param isWanted is asked regularly. Once it says no, the work ends with a {@link CancellationException} */
@@ -161,7 +162,7 @@ public final class HistoryClient implements TimelineHistories {
 
     private <T> CompletionStage<T> ask(
             TimelineId timeline, Class<T> expected, Function<ActorRef<HistoryAnswer>, HistoryCommand> command) {
-        return ask(timeline, expected, command, ALWAYS_WANTED);
+        return ask(timeline, expected, command, HistoryClient::alwaysWanted);
     }
 
     private <T> CompletionStage<T> ask(

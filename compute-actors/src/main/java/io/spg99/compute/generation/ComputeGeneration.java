@@ -294,8 +294,17 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case MAINTAIN_AT_STOP -> shutdown.stopServerCleanly();
             case LAST_WAL -> shutdown.onLastWalCommitted();
             case SWEEP -> shutdown.onSwept();
-            case IMAGE, LAUNCH, VERIFY, PREPARE_HANDOVER, SAMPLE, MEASURE, STATEMENTS, READ_LOGINS, POLL_JOBS, REMOVE ->
-                throw new IllegalStateException("step has an answer of its own: step=" + step);
+            case IMAGE,
+                    LAUNCH,
+                    VERIFY,
+                    CONFIGURE,
+                    PREPARE_HANDOVER,
+                    SAMPLE,
+                    MEASURE,
+                    STATEMENTS,
+                    READ_LOGINS,
+                    POLL_JOBS,
+                    REMOVE -> throw new IllegalStateException("step has an answer of its own: step=" + step);
         }
     }
 

@@ -30,9 +30,8 @@ final class RealCronServer implements AutoCloseable {
         pgdata = servers.user().createPrivateDirectory(servers.directory("cron").resolve("pgdata"));
         socket = pgdata.resolve(".s.PGSQL.5432");
         run("initdb", "--username=" + CronServer.SUPERUSER, "--auth=trust", "--no-sync", "--locale=C");
-        String options =
-                "-h '' -k %s -c fsync=off -c jit=off -c shared_preload_libraries=pg_cron -c cron.launch_active_jobs=off";
-        run("pg_ctl", "start", "--log=" + pgdata.resolve("log"), "--options=" + options.formatted(pgdata));
+        String options = "-c fsync=off -c jit=off -c shared_preload_libraries=pg_cron -c cron.launch_active_jobs=off";
+        run("pg_ctl", "start", "--log=" + pgdata.resolve("log"), "--options=-h '' -k " + pgdata + " " + options);
     }
 
     /** The program sees Debian's files in /usr, above this machine's own. */

@@ -51,27 +51,34 @@ record CancelRequests(ApiServices services, DrainRecords drains) {
         });
     }
 
+    /** Returns the permissions that cancel an operation, which are those that begin it. */
+    static Set<Permission> needs(LongOperation.Kind kind) {
+        return switch (kind) {
+            case BRANCH -> Use.CREATE.permissions();
+            case RESTORE, RESET -> Use.RESTORE.permissions();
+            case BUILD_CHANGE, UPGRADE -> Use.UPGRADE.permissions();
+            case RESTORE_POINT, TABLE_RESTORE, IMPORT -> Set.of(Permission.CAN_CREATE_DB);
+            case VERIFY, REPAIR, RESIZE, RECONFIGURATION, NODE_MOVE, RECOVERY, MOVE -> Set.of(Permission.CAN_SCALE);
+            case GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN -> Set.of(Permission.values());
+        };
+    }
+
     private static void requireRights(Caller.Key caller, LongOperation operation) {
         ApiKey key = caller.key();
+        boolean admitsBranchKeys = false;
         switch (operation.kind()) {
-            case BRANCH -> Rights.require(key, true, Use.CREATE.permissions());
-            case RESTORE, RESET -> Rights.require(key, true, Use.RESTORE.permissions());
-            case BUILD_CHANGE, UPGRADE -> Rights.require(key, false, Use.UPGRADE.permissions());
-            case RESTORE_POINT, TABLE_RESTORE, IMPORT -> Rights.require(key, false, Set.of(Permission.CAN_CREATE_DB));
-            case VERIFY, REPAIR, RESIZE, RECONFIGURATION, NODE_MOVE, RECOVERY ->
-                Rights.require(key, false, Set.of(Permission.CAN_SCALE));
+            case BRANCH, RESTORE, RESET -> admitsBranchKeys = true;
             case MOVE -> {
                 if (key.tenantId().isPresent()) {
                     Rights.requireGlobal(
                             caller, "a key of one tenant cannot cancel a move: use one with scope account");
                 }
-                Rights.require(key, false, Set.of(Permission.CAN_SCALE));
             }
-            case GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN -> {
+            case GROUP_DRAIN, GROUP_RECOVERY, NODE_DRAIN ->
                 Rights.requireGlobal(caller, "only a global API key can manage nodes: use one with scope global");
-                Rights.require(key, false, Set.of(Permission.values()));
-            }
+            default -> {}
         }
+        Rights.require(key, admitsBranchKeys, needs(operation.kind()));
     }
 
     private CompletionStage<?> end(LongOperation operation) {

@@ -10,6 +10,7 @@ import io.spg99.lifecycle.catalog.NodeTokens;
 import io.spg99.lifecycle.catalog.Permission;
 import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.DatabaseChange;
+import io.spg99.lifecycle.model.LongOperation;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
@@ -161,8 +162,13 @@ class KeysTest {
     @Test
     void everyRouteThatChangesSomethingNeedsAPermission() {
         for (Route route : routes()) {
+            // The permissions of a cancellation depend on the operation.
+            boolean needsOne = route.pattern().equals("/v2/operations/{operation}/cancel")
+                    ? Stream.of(LongOperation.Kind.values())
+                            .noneMatch(kind -> CancelRequests.needs(kind).isEmpty())
+                    : !route.needs().isEmpty();
             assertTrue(
-                    route.method().value().equals("GET") || !route.needs().isEmpty(),
+                    route.method().value().equals("GET") || needsOne,
                     () -> route.method().value() + " " + route.pattern());
         }
     }

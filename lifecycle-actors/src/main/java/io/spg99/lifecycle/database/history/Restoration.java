@@ -155,6 +155,10 @@ public final class Restoration {
         return TimelineFacts.isInTrial(database, actor.services());
     }
 
+    StorageProgress storage() {
+        return storage;
+    }
+
     OperationTracker operations() {
         return status.operations();
     }

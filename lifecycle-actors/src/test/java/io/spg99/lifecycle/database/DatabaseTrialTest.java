@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.gateway.pool.PoolsCommand;
 import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.message.HistoryEvent;
@@ -18,6 +19,7 @@ import io.spg99.storage.history.SealRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.awaitility.Awaitility;
@@ -164,5 +166,24 @@ class DatabaseTrialTest {
         assertInstanceOf(HistoryReply.Conflict.class, check("b", Optional.empty()));
         awaitDeletion(replaced);
         awaitDeletion(lost);
+    }
+
+    /** Only a writer runs jobs, and the server of a seal is none. */
+    @Test
+    void aJobThatIsDueDuringATrialRunsOnTheDatabase_andNotOnTheHiddenBranch() {
+        FakeHistories.Call<SealRequest, HistoryAnswer.OfSeal> trial = upgrade();
+
+        world.database.tell(new Database.JobsDue(world.clock.instant(), world.replies.getRef()));
+        world.boot(2);
+        world.generation.expectMessageClass(GenerationCommand.RunJobs.class);
+        trial.answer().complete(FakeHistories.passed(trial.request()));
+        world.expectPools(PoolsCommand.Freeze.class);
+        world.awaitIdle();
+
+        assertEquals(
+                List.of(Samples.TIMELINE),
+                world.started.stream().map(spec -> spec.base().timeline()).toList());
+        assertNotEquals(Samples.TIMELINE, trial.request().timeline());
+        assertFalse(world.written().stream().anyMatch(DatabaseEvent.TimelineReplaced.class::isInstance));
     }
 }

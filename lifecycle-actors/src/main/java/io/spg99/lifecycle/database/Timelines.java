@@ -7,7 +7,6 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineBegun;
 import io.spg99.lifecycle.database.event.DatabaseEvent.TimelineReplaced;
-import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Replacement;
 import io.spg99.lifecycle.model.BroughtBack;
 import io.spg99.lifecycle.model.RestorePoint;
@@ -162,11 +161,8 @@ public record Timelines(
                 failed);
     }
 
-    /** No abandoned timeline is deleted during a restore, so that of a trial can be listed from the start. */
     Timelines restoring(RestoreStarted restore) {
-        Stream<String> trial = restore.trial().map(Trial::timelineId).stream();
-        return withRestore(
-                Optional.of(restore), Stream.concat(abandoned.stream(), trial).toList(), Optional.empty());
+        return withRestore(Optional.of(restore), abandoned, Optional.empty());
     }
 
     Timelines restoreFailed(RestoreFailed event) {

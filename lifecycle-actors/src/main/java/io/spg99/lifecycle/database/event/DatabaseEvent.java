@@ -264,8 +264,8 @@ public sealed interface DatabaseEvent extends LifecycleMessage {
     record RestorePointSet(RestorePoint point, Instant at) implements DatabaseEvent {}
 
     /**
-     * The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. The trial of a check
-     * uses this event too, to have its timeline deleted.
+     * The point's name is free. Its timeline is deleted afterwards, like that of a failed restore. A trial uses
+     * this event too, to have its timeline deleted.
      */
     record RestorePointRemoved(String timelineId, Instant at) implements DatabaseEvent {}
 

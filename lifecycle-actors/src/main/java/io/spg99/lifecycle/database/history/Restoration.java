@@ -10,7 +10,9 @@ import io.spg99.lifecycle.database.Lifecycle;
 import io.spg99.lifecycle.database.children.PoolsChild;
 import io.spg99.lifecycle.database.context.DatabaseContext;
 import io.spg99.lifecycle.database.context.Step;
+import io.spg99.lifecycle.database.event.DatabaseEvent;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreFailed;
+import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.event.DatabaseEvent.RestoreStarted;
 import io.spg99.lifecycle.database.event.DatabaseEvent.Trial;
 import io.spg99.lifecycle.database.event.Measures;
@@ -233,28 +235,28 @@ public final class Restoration {
             Existing database, Copy from, SafekeeperGroup group, List<String> used, ActorRef<DatabaseReply> replyTo) {
         String what = Moves.describe(database, from);
         Optional<Trial> trial = from.build().map(build -> SealPlans.newTrial(database, storage.known(database), build));
-        return Step.go(
-                what + " requested",
-                state -> {
-                    failures = 0;
-                    extensions = Optional.of(used);
-                    actor.log().info("{} requested", what);
-                    noteLosses(state);
-                    projection.project(state);
-                    caller = Optional.of(replyTo);
-                    // The check of an upgrade has used part of the request's time, and its caller wants to show the
-                    // progress.
-                    if (Moves.isUpgrade(database, from)) {
-                        answer(state);
-                    } else {
-                        actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
-                    }
-                },
-                new RestoreStarted(
-                        SealPlans.id(UUID.randomUUID()).in(group).value(),
-                        from.withBuild(Optional.empty()),
-                        actor.now(),
-                        trial));
+        List<DatabaseEvent> events = new ArrayList<>();
+        // No abandoned timeline is deleted during a restore. Unlike the trial, earlier releases know this event.
+        trial.ifPresent(tried -> events.add(new RestorePointRemoved(tried.timelineId(), actor.now())));
+        events.add(new RestoreStarted(
+                SealPlans.id(UUID.randomUUID()).in(group).value(),
+                from.withBuild(Optional.empty()),
+                actor.now(),
+                trial));
+        return new Step.Go(what + " requested", events, state -> {
+            failures = 0;
+            extensions = Optional.of(used);
+            actor.log().info("{} requested", what);
+            noteLosses(state);
+            projection.project(state);
+            caller = Optional.of(replyTo);
+            // The check of an upgrade has used part of the request's time, and its caller wants to show the progress.
+            if (Moves.isUpgrade(database, from)) {
+                answer(state);
+            } else {
+                actor.timers().start(Timer.RESTORE_ANSWER, ANSWER_LIMIT);
+            }
+        });
     }
 
     /** Tells the caller how things stand, if one waits. */

@@ -183,6 +183,22 @@ class DatabaseTrialTest {
         assertEquals(List.of(trial.timeline().value()), state.timelines().abandoned());
     }
 
+    @Test
+    void theActorOfASleepingDatabaseStaysForAsLongAsSomebodyAsksForItsCheck() {
+        world.expectState("stopped");
+        check("a", BUILD);
+        for (int minute = 0; minute < 12; minute++) {
+            world.timePasses(Duration.ofMinutes(1));
+            assertEquals(RUNNING, check("a", Optional.empty()));
+        }
+        world.awaitIdle();
+        world.shard.expectNoMessage(Duration.ZERO);
+
+        world.timePasses(Duration.ofMinutes(5));
+
+        world.expectPassivation();
+    }
+
     /** Only a writer runs jobs, and the server of a seal is none. */
     @Test
     void aJobThatIsDueDuringATrialRunsOnTheDatabase_andNotOnTheHiddenBranch() {

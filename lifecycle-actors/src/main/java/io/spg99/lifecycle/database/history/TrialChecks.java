@@ -9,6 +9,7 @@ import io.spg99.lifecycle.database.event.DatabaseEvent.RestorePointRemoved;
 import io.spg99.lifecycle.database.message.HistoryEvent;
 import io.spg99.lifecycle.database.message.Outcome;
 import io.spg99.lifecycle.database.message.SealResult;
+import io.spg99.lifecycle.database.message.Timer;
 import io.spg99.lifecycle.database.timeline.SealPlans;
 import io.spg99.lifecycle.database.timeline.Seals;
 import io.spg99.lifecycle.database.timeline.StorageProgress;
@@ -53,6 +54,10 @@ public final class TrialChecks {
     }
 
     public Step.Go onRequest(Existing database, Database.Try request) {
+        // The actor of a sleeping database would otherwise leave memory, and forget a check that is still awaited.
+        if (actor.timers().isActive(Timer.PASSIVATE)) {
+            actor.timers().start(Timer.PASSIVATE, actor.timings().passivateAfter());
+        }
         Optional<Check> known = last.filter(check -> check.id().equals(request.id()));
         if (known.isPresent() || request.build().isEmpty()) {
             return answer(request, known.map(Check::state).orElse(UNKNOWN));

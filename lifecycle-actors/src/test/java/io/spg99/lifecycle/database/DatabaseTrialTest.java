@@ -199,6 +199,22 @@ class DatabaseTrialTest {
         world.expectPassivation();
     }
 
+    @Test
+    void checksThatReplaceEachOtherLeaveOnlyTheRunningOnesTimeline() {
+        List<SealRequest> trials = Stream.of("a", "b", "c")
+                .map(id -> {
+                    check(id, BUILD);
+                    return histories.nextSeal().request();
+                })
+                .toList();
+        world.awaitIdle();
+
+        DatabaseState.Existing state =
+                assertInstanceOf(DatabaseState.Existing.class, StoredDatabase.stateAfter(List.copyOf(world.written())));
+        assertEquals(
+                List.of(trials.getLast().timeline().value()), state.timelines().abandoned());
+    }
+
     /** Only a writer runs jobs, and the server of a seal is none. */
     @Test
     void aJobThatIsDueDuringATrialRunsOnTheDatabase_andNotOnTheHiddenBranch() {

@@ -90,19 +90,24 @@ public final class Expiry {
         return new HistoryPlan(database, storage.known(database));
     }
 
-    /** Starts what is due, and sets the timer for the rest. A seal in progress keeps the moment that it needs. */
-    void proceed(Existing database, boolean checkSeals) {
+    /**
+     * Starts what is due, and sets the timer for the rest. A seal in progress keeps the moment that it needs.
+     *
+     * @param check the timeline of a running check. It needs none of those that were abandoned before it
+     */
+    void proceed(Existing database, Optional<TimelineId> check) {
         HistoryPlan plan = plan(database);
         Instant now = actor.now();
         boolean may = database.lifecycle() != Lifecycle.CREATING
-                && !checkSeals
                 && database.timelines().unsealedPoint().isEmpty()
                 && !TimelineFacts.isBeingReplaced(database, actor.services());
         Optional<Instant> former = plan.formerDueAt(stamp -> STAMPS.settle(stamp, now))
                 .filter(due -> may && !deletingFormer)
+                .filter(due -> check.isEmpty() || !plan.abandoned().equals(check))
                 .map(due -> afterPause(due, formerPause));
-        Optional<Instant> trim =
-                plan.trimDueAt(now).filter(due -> may && !trimming).map(due -> afterPause(due, trimPause));
+        Optional<Instant> trim = plan.trimDueAt(now)
+                .filter(due -> may && !trimming && check.isEmpty())
+                .map(due -> afterPause(due, trimPause));
         if (former.filter(due -> !due.isAfter(now)).isPresent()) {
             deleteFormer(plan, database.spec().timeline().group());
         } else if (!deletingFormer && trim.filter(due -> !due.isAfter(now)).isPresent()) {

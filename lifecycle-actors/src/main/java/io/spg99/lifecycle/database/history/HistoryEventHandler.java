@@ -94,7 +94,7 @@ public final class HistoryEventHandler {
         if (deletion.isPresent()) {
             return deletion.get();
         }
-        expiry.proceed(database, trials.isRunning());
+        expiry.proceed(database, trials.runningTimeline());
         // This comes second, so that it finds every point for which the expiry has set no timer.
         Optional<Step.Go> expiredPoint = points.proceed(database);
         if (expiredPoint.isPresent()) {

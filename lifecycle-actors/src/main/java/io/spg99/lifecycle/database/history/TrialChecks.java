@@ -45,8 +45,8 @@ public final class TrialChecks {
         this.storage = storage;
     }
 
-    boolean isRunning() {
-        return running().isPresent();
+    Optional<TimelineId> runningTimeline() {
+        return running().map(Check::timeline);
     }
 
     private Optional<Check> running() {

@@ -102,10 +102,7 @@ final class OperationCommands {
         List<String> losses = operation.items("losses").stream()
                 .map(loss -> loss.text("kind") + " " + loss.text("name"))
                 .toList();
-        // A change of build also names objects that stay, but behave differently.
-        String word = losses.stream().allMatch(loss -> loss.matches("(?s)(slot|subscription|login|jobs) .*"))
-                ? "lost: "
-                : "affected: ";
+        String word = operation.items("losses").stream().anyMatch(Losses::onlyAffects) ? "affected: " : "lost: ";
         return Stream.of(operation.get("error"), operation.get("progress"))
                 .filter(text -> !text.isNull())
                 .findFirst()

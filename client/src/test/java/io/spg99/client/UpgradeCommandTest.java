@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -11,22 +12,53 @@ import org.junit.jupiter.api.Test;
 class UpgradeCommandTest {
 
     private static final String SHOP = "/v2/tenants/acme/dbs/shop";
+    private static final List<String> AFFECTED = List.of(
+            "published_table",
+            "stored_words",
+            "partition_bounds",
+            "generated_column",
+            "invalid_index",
+            "extension",
+            "rebuilt_index");
 
     /** The check and the upgrade get the same answer, which has these further fields. */
     private static FakePlatform.Outcome run(String fields, String options) throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
-            platform.add("acme", "shop");
-            Map.of(
-                            SHOP + "/upgrade",
-                            "{'postgres_version': 18, 'operation_id': 'one', " + fields + "}",
-                            SHOP + "/restore-points/before",
-                            "{'state': 'ready'}",
-                            "/v2/operations/one",
-                            "{'state': 'succeeded', 'tenant': 'acme', 'database': 'shop', 'losses': [{'message': 'an extension stays'}],"
-                                    + " 'upgrade': {'restore_point': 'before', 'affected_indexes': ['words'], 'advice': 'REINDEX'}}")
-                    .forEach((path, json) -> platform.answers.put(path, new Api.Answer(200, json.replace('\'', '"'))));
-            return platform.run(
-                    ("db upgrade acme/shop --to 18 " + options).strip().split(" ", -1));
+            answerWith(platform, fields);
+            return upgrade(platform, options);
+        }
+    }
+
+    private static void answerWith(FakePlatform platform, String fields) {
+        platform.add("acme", "shop");
+        Map.of(
+                        SHOP + "/upgrade",
+                        "{'postgres_version': 18, 'operation_id': 'one', " + fields + "}",
+                        SHOP + "/restore-points/before",
+                        "{'state': 'ready'}",
+                        "/v2/operations/one",
+                        "{'state': 'succeeded', 'tenant': 'acme', 'database': 'shop', 'losses': [{'message': 'an extension stays'}],"
+                                + " 'upgrade': {'restore_point': 'before', 'affected_indexes': ['words'], 'advice': 'REINDEX'}}")
+                .forEach((path, json) -> platform.answers.put(path, new Api.Answer(200, json.replace('\'', '"'))));
+    }
+
+    private static FakePlatform.Outcome upgrade(FakePlatform platform, String options) {
+        return platform.run(("db upgrade acme/shop --to 18 " + options).strip().split(" ", -1));
+    }
+
+    private static List<String> sent(FakePlatform platform, String field) {
+        return platform.bodies.stream().map(body -> body.get(field).line()).toList();
+    }
+
+    @Test
+    void aCheckAsksAgainWhileItsTrialRuns() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            answerWith(platform, "'from_version': 17, 'trial': 'running', 'trial_id': 'a'");
+            platform.afterChange = () -> answerWith(platform, "'obstacles': ['a view']");
+
+            assertEquals("Obstacle: a view\n", upgrade(platform, "--check").out());
+
+            assertEquals(List.of("null", "\"a\""), sent(platform, "trial_id"));
         }
     }
 
@@ -39,12 +71,17 @@ class UpgradeCommandTest {
     }
 
     @Test
-    void aRebuiltIndexNeedsNoConfirmation_andTheResultHasTheLossesOfTheRecord() throws IOException {
-        FakePlatform.Outcome outcome =
-                run("'from_version': 17, 'losses': [{'kind': 'rebuilt_index', 'message': 'an index'}]", "");
+    void theListOfOperationsTellsLostObjectsFromAffectedOnes() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            for (String kind : List.of("slot", "role", "unlogged_table", "stored_words", "extension")) {
+                String list = "{\"items\": [{\"losses\": [{\"kind\": \"%s\", \"name\": \"x\"}]}]}".formatted(kind);
+                platform.answers.put("/v2/operations", new Api.Answer(200, list));
 
-        assertEquals(0, outcome.exitCode(), outcome.err());
-        assertTrue(outcome.err().matches("(?s)an index.*Upgraded.*an extension stays.*"), outcome.err());
+                String shown = platform.run("operations").out();
+
+                assertTrue(shown.contains((AFFECTED.contains(kind) ? "affected: " : "lost: ") + kind + " x"), shown);
+            }
+        }
     }
 
     @Test

@@ -110,12 +110,9 @@ final class UpgradeCommand {
         DatabaseName name = call.database();
         String to = report.text(PostgresOptions.VERSION);
         List<Json> expected = report.items("losses");
-        List<Json> indexes = expected.stream()
-                .filter(loss -> loss.text("kind").equals("rebuilt_index"))
-                .toList();
-        indexes.forEach(index -> call.say(index.text("message")));
+        expected.stream().filter(Losses::onlyAffects).forEach(object -> call.say(object.text("message")));
         String losses = expected.stream()
-                .filter(loss -> !indexes.contains(loss))
+                .filter(loss -> !Losses.onlyAffects(loss))
                 .map(loss -> " " + loss.text("message"))
                 .collect(Collectors.joining());
         if (call.caller().terminal().isPresent() || !losses.isEmpty()) {

@@ -71,6 +71,17 @@ class UpgradeCommandTest {
     }
 
     @Test
+    void anAffectedObjectNeedsNoConfirmation_andTheResultHasTheLossesOfTheRecord() throws IOException {
+        for (String kind : AFFECTED) {
+            FakePlatform.Outcome outcome =
+                    run("'from_version': 17, 'losses': [{'kind': '" + kind + "', 'message': 'an object'}]", "");
+
+            assertEquals(0, outcome.exitCode(), outcome.err());
+            assertTrue(outcome.err().matches("(?s)an object.*Upgraded.*an extension stays.*"), outcome.err());
+        }
+    }
+
+    @Test
     void theListOfOperationsTellsLostObjectsFromAffectedOnes() throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
             for (String kind : List.of("slot", "role", "unlogged_table", "stored_words", "extension")) {

@@ -70,6 +70,9 @@ final class FakeDatabases implements Databases, Histories {
     /** What each database was last restored from, by its id. */
     final Map<String, Copy> restored = new ConcurrentHashMap<>();
 
+    /** How each trial stands, by its ID. It runs until a test changes that. */
+    final Map<String, HistoryReply> trials = new ConcurrentHashMap<>();
+
     /** How many of the next renames are answered with Unavailable. */
     final AtomicInteger postponedRenames = new AtomicInteger();
 
@@ -168,6 +171,12 @@ final class FakeDatabases implements Databases, Histories {
     public CompletionStage<DatabaseReply> restore(String databaseId, Copy from) {
         restored.put(databaseId, from);
         return to(databaseId, "stopped");
+    }
+
+    @Override
+    public CompletionStage<HistoryReply> trial(String databaseId, String trialId, Optional<String> build) {
+        build.ifPresent(begins -> trials.putIfAbsent(trialId, new HistoryReply.Tried(false, List.of())));
+        return CompletableFuture.completedStage(trials.getOrDefault(trialId, new HistoryReply.Conflict("it is lost")));
     }
 
     @Override

@@ -27,10 +27,12 @@ import io.spg99.lifecycle.operation.PostgresVersions;
 import io.spg99.lifecycle.operation.Refused;
 import io.spg99.lifecycle.operation.Target;
 import io.spg99.lifecycle.role.RoleListener;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.postgres.PostgresMajor;
 import java.net.InetAddress;
 import java.security.SecureRandom;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,26 +55,31 @@ import org.junit.jupiter.api.TestMethodOrder;
 class PostgresVersionsTest {
 
     private static final String DBS = "/v2/tenants/acme/dbs/";
+    private static final String CHECK_OF_A_BUILD = "'postgres_version':17,'postgres_build':'17-icu','check':true";
     private static final String ROOT = new Secrets(new SecureRandom()).apiKey();
     private static final ApiServices SERVICES = TestServices.with(ROOT, TreeMap::new);
     private static final FakeNodes NODES = (FakeNodes) SERVICES.nodes();
     private static final FakeDatabases DATABASES = (FakeDatabases) SERVICES.databases();
     private static final TestApi API = TestApi.serve(SERVICES, ROOT, withDefault("18"));
-    private static final DatabaseOperations OPERATIONS = new DatabaseOperations(new OperationServices(
-            SERVICES.catalog(),
-            DATABASES,
-            DATABASES,
-            SERVICES.secrets(),
-            new Placement(SERVICES.catalog().groups(), SERVICES.health().groups()),
-            new ClosedDatabases(),
-            RoleListener.all(API.kit().system()),
-            NODES::membersWithout,
-            () -> true,
-            TestApi.SETTINGS::initialValue,
-            KeptLimit.from(ConfigFactory.defaultReference()),
-            TestApi.SETTINGS.requestTimeout(),
-            DatabaseClients.UNKNOWN,
-            new PostgresVersions(PostgresMajor.V18, NODES::builds)));
+    private static final DatabaseOperations OPERATIONS = operations(TestApi.SETTINGS.requestTimeout());
+
+    private static DatabaseOperations operations(Duration requestTimeout) {
+        return new DatabaseOperations(new OperationServices(
+                SERVICES.catalog(),
+                DATABASES,
+                DATABASES,
+                SERVICES.secrets(),
+                new Placement(SERVICES.catalog().groups(), SERVICES.health().groups()),
+                new ClosedDatabases(),
+                RoleListener.all(API.kit().system()),
+                NODES::membersWithout,
+                () -> true,
+                TestApi.SETTINGS::initialValue,
+                KeptLimit.from(ConfigFactory.defaultReference()),
+                requestTimeout,
+                DatabaseClients.UNKNOWN,
+                new PostgresVersions(PostgresMajor.V18, NODES::builds)));
+    }
 
     private static final class ClosedDatabases implements OwnerSessions {
         @Override
@@ -107,6 +114,7 @@ class PostgresVersionsTest {
 
     @BeforeEach
     void installBothVersions() {
+        DATABASES.trials.clear();
         NODES.withoutFormat7 = List.of();
         NODES.builds = List.of(node("db1", "18-new", "18-icu", "17-icu"), node("db2", "18-icu", "17-icu"));
     }
@@ -248,6 +256,27 @@ class PostgresVersionsTest {
                 Refused.from(assertThrows(CompletionException.class, () -> get(OPERATIONS.upgrade(root(), upgrade))));
         assertEquals(Map.of("obstacles", obstacles), refused.details());
         assertEquals(Map.of(), DATABASES.restored);
+    }
+
+    @Test
+    void aTrialThatOutlastsItsRequestIsContinuedWithItsId() {
+        DatabaseOperations.Upgrade change = new DatabaseOperations.Upgrade(
+                new Target("acme", "old"), new PostgresChoice(Optional.of(PostgresMajor.V17), Optional.of("17-icu")));
+        String id = get(operations(Duration.ZERO).check(root(), change, Optional.empty()))
+                .trialId()
+                .orElseThrow();
+        String again = "{" + CHECK_OF_A_BUILD + ",'trial_id':'" + id + "'}";
+
+        DATABASES.trials.put(
+                id, new HistoryReply.Tried(true, List.of(new BuildEffect("rebuilt_index", "words", "It is rebuilt."))));
+
+        TestApi.Answer passed = send(200, "POST", "old/upgrade", again);
+        assertEquals("passed", passed.text("trial"));
+        assertEquals(List.of("words"), passed.json().path("losses").findValuesAsText("name"));
+        assertEquals(Set.of(id), DATABASES.trials.keySet());
+        DATABASES.trials.clear();
+        assertEquals("failed", send(200, "POST", "old/upgrade", again).text("trial"));
+        assertEquals(Map.of(), DATABASES.trials);
     }
 
     @Test

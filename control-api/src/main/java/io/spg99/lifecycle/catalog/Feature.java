@@ -40,7 +40,7 @@ public record Feature(String name, Format format) {
     /** An older node would ignore the limit. It records no version either. */
     public static final Feature MAX_PAUSE = new Feature("max_pause", Format.V12);
 
-    /** Beside an older node, a check has no trial. */
+    /** Beside an older node, the check of an upgrade has no trial, and that of a change of build fails. */
     public static final Feature TRIAL_CHECKS = new Feature("the trial of a check", Format.V12);
 
     /** An older node reads WAL with the certificate of its PostgreSQL servers, so the Safekeepers must admit that. */

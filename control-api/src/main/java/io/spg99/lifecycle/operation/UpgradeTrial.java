@@ -21,9 +21,14 @@ record UpgradeTrial(OperationServices services, UpgradeCheck check, long begunNa
     /** @param continued the ID of the trial that an earlier request has begun */
     CompletionStage<UpgradeReport> addTo(UpgradeReport report, Optional<String> continued) {
         if (!report.obstacles().isEmpty()
-                || report.postgresBuild().equals(check.view().history().postgresBuild())
-                || services.whyNot(Feature.TRIAL_CHECKS).isPresent()) {
+                || report.postgresBuild().equals(check.view().history().postgresBuild())) {
             return completedStage(report);
+        }
+        Optional<String> impossible = services.whyNot(Feature.TRIAL_CHECKS);
+        if (impossible.isPresent()) {
+            // Nothing but the trial checks a change of build.
+            return completedStage(
+                    report.fromVersion() == report.postgresVersion() ? report.failed(impossible.get()) : report);
         }
         String id = continued.orElseGet(services.secrets()::id);
         CompletionStage<HistoryReply> first = continued.isPresent() ? ask(id) : begin(id, report.postgresBuild());

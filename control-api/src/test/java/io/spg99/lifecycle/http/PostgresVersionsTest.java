@@ -280,6 +280,15 @@ class PostgresVersionsTest {
     }
 
     @Test
+    void givenAnOlderMember_thenTheCheckOfAChangeOfBuildDoesNotPassWithoutItsTrial() {
+        NODES.withoutFormat7 = List.of("db3:7355");
+
+        TestApi.Answer report = send(200, "POST", "old/upgrade", "{" + CHECK_OF_A_BUILD + "}");
+
+        assertTrue(report.json().path("obstacles").toString().contains("db3:7355"), report::body);
+    }
+
+    @Test
     void aMaxPauseMustBeADuration_ofAnUpgradeOrAChangeOfBuild() {
         for (String limit : List.of("0", "'2d'", "'soon'")) {
             assertRefused(400, "POST", "old/upgrade", "{'postgres_version':18,'max_pause':" + limit + "}", "1s to 1d");

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 /** {@code spg99 db upgrade}. */
 final class UpgradeCommand {
 
+    private static final String TRIAL = "trial";
     private static final String TRIAL_ID = "trial_id";
 
     private UpgradeCommand() {}
@@ -30,7 +31,7 @@ final class UpgradeCommand {
     private static void run(Call call) {
         DatabaseName name = call.database();
         String to = call.required("--to");
-        Json report = check(call, request(call));
+        Json report = call.has("--check") ? check(call, request(call)) : checkWithoutTrial(call);
         List<Json> obstacles = report.items("obstacles");
         if (call.has("--check") || !obstacles.isEmpty()) {
             print(call, report);
@@ -40,7 +41,7 @@ final class UpgradeCommand {
                     .formatted(name, to, Plural.of(obstacles.size(), "obstacle")));
         }
         if (report.get("from_version").equals(report.get(PostgresOptions.VERSION))) {
-            if (!report.isNull("trial")) {
+            if (!report.isNull(TRIAL)) {
                 throw Failure.failed("%s has PostgreSQL %s already: 'spg99 db set --postgres-build' changes its build"
                         .formatted(name, to));
             }
@@ -73,14 +74,32 @@ final class UpgradeCommand {
         call.say("The check has found no obstacle.");
     }
 
-    /** The server waits for a running trial before each answer. An upgrade makes a whole one anyway, so it does not ask again. */
+    /** The server waits for a running trial before each answer. */
     private static Json check(Call call, Json request) {
         Json report = post(call, request.with("check", true));
-        while (call.has("--check") && !report.isNull(TRIAL_ID)) {
+        while (!report.isNull(TRIAL_ID)) {
             call.say(call.database() + ": the trial on a hidden branch is still running");
             report = post(call, request.with("check", true).with(TRIAL_ID, report.text(TRIAL_ID)));
         }
         return report;
+    }
+
+    /** The upgrade makes a whole trial anyway. An older server makes none, and does not know the field. */
+    private static Json checkWithoutTrial(Call call) {
+        String path = path(call);
+        Json request = request(call).with("check", true).with(TRIAL, false);
+        Api.Answer answer = call.api().send("POST", path, request.line());
+        if (answer.good()) {
+            return Json.parse(answer.text());
+        }
+        if (Refusals.isUnknownField(answer, TRIAL)) {
+            return post(call, request(call).with("check", true));
+        }
+        throw call.api().failure(path, answer);
+    }
+
+    private static String path(Call call) {
+        return call.database().path() + "/upgrade";
     }
 
     private static Json request(Call call) {
@@ -88,7 +107,7 @@ final class UpgradeCommand {
     }
 
     private static Json post(Call call, Json request) {
-        return call.api().post(call.database().path() + "/upgrade", request);
+        return call.api().post(path(call), request);
     }
 
     private static void print(Call call, Json report) {

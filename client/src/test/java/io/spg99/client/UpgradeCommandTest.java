@@ -51,6 +51,30 @@ class UpgradeCommandTest {
     }
 
     @Test
+    void anUpgradeMakesItsOwnTrial_soItsCheckMakesNone() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            answerWith(platform, "'from_version': 17");
+
+            assertEquals(0, upgrade(platform, "").exitCode());
+
+            assertEquals(List.of("true", "false"), sent(platform, "check"));
+            assertEquals(List.of("false", "null"), sent(platform, "trial"));
+        }
+    }
+
+    @Test
+    void aServerThatKnowsNoTrialsStillUpgrades() throws IOException {
+        try (FakePlatform platform = new FakePlatform()) {
+            platform.answers.put(SHOP + "/upgrade", FakePlatform.error(400, "BadRequest", "unknown field \"trial\""));
+            platform.afterChange = () -> answerWith(platform, "'from_version': 17");
+
+            assertEquals(0, upgrade(platform, "").exitCode());
+
+            assertEquals(List.of("false", "null", "null"), sent(platform, "trial"));
+        }
+    }
+
+    @Test
     void aCheckAsksAgainWhileItsTrialRuns() throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
             answerWith(platform, "'from_version': 17, 'trial': 'running', 'trial_id': 'a'");

@@ -20,11 +20,13 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
 record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
 
     private static final String CHECK = "check";
+    private static final String TRIAL = "trial";
 
     List<Route> routes() {
         return List.of(Route.post("/v2/tenants/{tenant}/dbs/{database}/upgrade", this::upgrade)
                 .rightsOf(Use.UPGRADE)
-                .body(List.of(PostgresChoice.VERSION, Change.BUILD, Change.MAX_PAUSE, CHECK, UpgradeReport.TRIAL_ID)));
+                .body(List.of(
+                        PostgresChoice.VERSION, Change.BUILD, Change.MAX_PAUSE, CHECK, TRIAL, UpgradeReport.TRIAL_ID)));
     }
 
     private CompletionStage<HttpResponse> upgrade(ApiRequest request) {
@@ -35,8 +37,15 @@ record UpgradeRoutes(DatabaseOperations operations, DatabaseAnswers answers) {
                         UpgradeReport.TRIAL_ID,
                         id -> Optional.of(id).filter(text -> text.matches("[0-9a-f]{32}")),
                         "must be that of an earlier answer");
+        boolean tries = request.body().bool(TRIAL).orElse(true);
         if (request.body().bool(CHECK).orElse(false)) {
-            return operations.check(request.asCaller(), upgrade, trialId).thenApply(UpgradeRoutes::unchanged);
+            CompletionStage<UpgradeReport> report = tries
+                    ? operations.check(request.asCaller(), upgrade, trialId)
+                    : operations.check(request.asCaller(), upgrade);
+            return report.thenApply(UpgradeRoutes::unchanged);
+        }
+        if (!tries) {
+            throw ApiError.field(TRIAL, "can be false only in a check: an upgrade always makes its trial");
         }
         if (trialId.isPresent()) {
             throw ApiError.field(UpgradeReport.TRIAL_ID, "continues a check: send it with \"check\": true");

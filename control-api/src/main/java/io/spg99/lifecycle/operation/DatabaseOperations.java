@@ -96,11 +96,16 @@ public final class DatabaseOperations {
         return run(caller, new UpgradeDatabase(services, caller, request)::upgrade);
     }
 
+    /** Looks for the known obstacles, and makes no trial. */
     public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request) {
-        return check(caller, request, Optional.empty());
+        return run(caller, new UpgradeDatabase(services, caller, request)::checkWithoutTrial);
     }
 
-    /** @param trialId that of an earlier report, whose trial was still running */
+    /**
+     * Checks with a trial on a hidden branch.
+     *
+     * @param trialId that of an earlier report, whose trial was still running
+     */
     public CompletionStage<UpgradeReport> check(Caller caller, Upgrade request, Optional<String> trialId) {
         return run(caller, () -> new UpgradeDatabase(services, caller, request).check(trialId));
     }

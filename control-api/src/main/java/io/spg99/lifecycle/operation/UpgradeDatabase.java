@@ -16,6 +16,10 @@ import java.util.concurrent.CompletionStage;
 /** Moves a database to a higher major version of PostgreSQL, if {@link UpgradeCheck} finds no obstacle. */
 record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperations.Upgrade request) {
 
+    CompletionStage<UpgradeReport> checkWithoutTrial() {
+        return prepare(false).thenCompose(check -> check.run(request.to().build()));
+    }
+
     /** This also checks a change of build within the database's version. */
     CompletionStage<UpgradeReport> check(Optional<String> trialId) {
         long begun = System.nanoTime();
@@ -43,7 +47,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                 }));
     }
 
-    private CompletionStage<UpgradeCheck> prepare(boolean onlyChecks) {
+    private CompletionStage<UpgradeCheck> prepare(boolean admitsBuildChange) {
         Rights.require(caller, Use.UPGRADE);
         services.requireHonoured(request.maxPause());
         return services.targets()
@@ -59,7 +63,7 @@ record UpgradeDatabase(OperationServices services, Caller caller, DatabaseOperat
                                             "field \"" + PostgresChoice.VERSION + "\" is missing"));
                             if (to.number() <= now.view().postgresVersion()) {
                                 PostgresChoice.requireVersionOf(now.view(), to);
-                                if (!onlyChecks) {
+                                if (!admitsBuildChange) {
                                     requireSameBuild(now.view(), to);
                                 }
                             }

@@ -289,6 +289,14 @@ class PostgresVersionsTest {
     }
 
     @Test
+    void aCheckWithoutATrialIsThatOfThePreviousRelease() {
+        send(200, "POST", "old/upgrade", "{'postgres_version':17,'check':true,'trial':false}");
+        assertRefused(409, "POST", "old/upgrade", "{" + CHECK_OF_A_BUILD + ",'trial':false}", "changes its build");
+        assertRefused(400, "POST", "old/upgrade", "{'postgres_version':18,'trial':false}", "always makes its trial");
+        assertEquals(Map.of(), DATABASES.trials);
+    }
+
+    @Test
     void aMaxPauseMustBeADuration_ofAnUpgradeOrAChangeOfBuild() {
         for (String limit : List.of("0", "'2d'", "'soon'")) {
             assertRefused(400, "POST", "old/upgrade", "{'postgres_version':18,'max_pause':" + limit + "}", "1s to 1d");

@@ -63,6 +63,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private final HistoryWork work;
     private final ThreadPoolExecutor archivers = threads("archive", ARCHIVERS);
     private final ThreadPoolExecutor sealers = threads("seal", SEALERS);
+    private final ThreadPoolExecutor trials = threads("trial", SEALERS);
     private final ThreadPoolExecutor preparers = threads("prepare", PREPARERS);
     private final PreparationQueues preparations = new PreparationQueues(preparers, PREPARERS / 2);
     private final ThreadPoolExecutor readers = threads("history", READERS);
@@ -140,10 +141,15 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     }
 
     private CompletableFuture<HistoryAnswer> startSeal(SealRequest request) {
-        Executor threads = PreparationQueues.takes(request)
-                ? preparations.of(request.owner().tenant())
-                : sealers;
-        return run(key("seal", request.timeline()), threads, () -> seal(request));
+        return run(key("seal", request.timeline()), threadsFor(request), () -> seal(request));
+    }
+
+    /** A trial keeps its thread while it waits for its turn, which can take hours. */
+    private Executor threadsFor(SealRequest request) {
+        if (PreparationQueues.takes(request)) {
+            return preparations.of(request.owner().tenant());
+        }
+        return SharedReplays.isTrialOrRehearsal(request) ? trials : sealers;
     }
 
     private CompletableFuture<HistoryAnswer> inspect(Inspection inspection) {
@@ -235,7 +241,7 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
 
     private Behavior<HistoryCommand> onPostStop() {
         sweeps.cancel();
-        List.of(archivers, sealers, preparers, readers, collectors, sweeper, inspectors, scrubber)
+        List.of(archivers, sealers, trials, preparers, readers, collectors, sweeper, inspectors, scrubber)
                 .forEach(ThreadPoolExecutor::shutdownNow);
         return this;
     }

@@ -99,7 +99,12 @@ final class SharedReplays {
         if (request.build().isEmpty()) {
             return servers;
         }
-        return request.trial().isPresent() || request.contents().isBranch() ? trials : moves;
+        return isTrialOrRehearsal(request) ? trials : moves;
+    }
+
+    static boolean isTrialOrRehearsal(SealRequest request) {
+        return request.build().isPresent()
+                && (request.trial().isPresent() || request.contents().isBranch());
     }
 
     /** Comparing whole requests keeps out every further option that makes a result differ. */

@@ -1,0 +1,111 @@
+package io.spg99.nodes.pageserver;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.spg99.storage.history.Commits;
+import io.spg99.storage.history.HistoryAnswer;
+import io.spg99.storage.history.HistoryCommand;
+import io.spg99.storage.history.Retained;
+import io.spg99.storage.history.SealRefusedException;
+import io.spg99.storage.history.SealRequest;
+import io.spg99.storage.history.SealRequest.Contents;
+import io.spg99.storage.history.Sealed;
+import io.spg99.storage.history.TimelineOwner;
+import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.safekeeper.WalSource;
+import io.spg99.storage.thread.Blocking;
+import io.spg99.storage.wal.Lsn;
+import io.spg99.storage.wal.TimelineId;
+import io.spg99.storage.wal.WalHistory;
+import io.spg99.testing.rules.Limits;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.AskPattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+
+/** Which seals of a Pageserver can make others wait. */
+class HistoryServiceTest {
+
+    private static final ActorTestKit KIT = ActorTestKit.create();
+    private static final HistoryAnswer REACHED = new HistoryAnswer.SealRefused("it has got a thread");
+
+    /** Only one seal ever ends. */
+    private record Work(SealRequest ending) implements HistoryWork {
+
+        @Override
+        public Sealed seal(SealRequest request) throws IOException {
+            if (request.timeline().equals(ending.timeline())) {
+                throw new SealRefusedException("it has got a thread", false);
+            }
+            return Blocking.await(new CompletableFuture<Sealed>());
+        }
+
+        @Override
+        public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) {}
+
+        @Override
+        public Retained collect(TimelineBase base, Instant keepFrom) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public Commits commits(TimelineBase base, Instant since, Optional<Lsn> before, int limit) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public void sweep() {}
+    }
+
+    @AfterAll
+    static void stop() {
+        KIT.shutdownTestKit();
+    }
+
+    private static TimelineId newId() {
+        return new TimelineId(UUID.randomUUID().toString().replace("-", ""));
+    }
+
+    private static SealRequest to18(Contents contents) {
+        TimelineBase source = new TimelineBase(newId(), 1, 1 << 24, new Lsn(0x1000000), new byte[] {1});
+        return new SealRequest(
+                newId(),
+                "image",
+                source,
+                new SealRequest.Cut(source.end(), Optional.empty(), Optional.empty()),
+                Lsn.ZERO,
+                contents,
+                new TimelineOwner("id", "tenant", "app"),
+                Optional.of("18-icu"));
+    }
+
+    @Test
+    void aClosedDatabaseDoesNotWaitForTheTrialsAndRehearsalsOfOthers() {
+        SealRequest upgrade = to18(Contents.UNCHANGED);
+        ActorRef<HistoryCommand> service = KIT.spawn(HistoryService.create(new Work(upgrade)));
+        ActorRef<HistoryAnswer> nobody = KIT.system().ignoreRef();
+
+        for (int database = 0; database < 50; database++) {
+            service.tell(new HistoryCommand.Seal(to18(Contents.UNCHANGED).asTrial(SealRequest.Trial.WHOLE), nobody));
+            service.tell(new HistoryCommand.Seal(to18(Contents.BRANCH), nobody));
+        }
+
+        Awaitility.await("the seal of the closed database")
+                .untilAsserted(() -> assertEquals(REACHED, ask(service, upgrade)));
+    }
+
+    private static HistoryAnswer ask(ActorRef<HistoryCommand> service, SealRequest request) {
+        return AskPattern.<HistoryCommand, HistoryAnswer>ask(
+                        service, replyTo -> new HistoryCommand.Seal(request, replyTo), Limits.HANG, KIT.scheduler())
+                .toCompletableFuture()
+                .join();
+    }
+}

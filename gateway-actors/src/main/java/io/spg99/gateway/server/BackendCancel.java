@@ -27,13 +27,13 @@ final class BackendCancel extends ChannelInboundHandlerAdapter {
     /** Ends when the request was delivered, or could not be: nobody is told which, as with PostgreSQL. */
     static CompletionStage<Done> send(GatewayContext gateway, Lease lease, BackendLogin.LoggedIn key, EventLoop loop) {
         CompletableFuture<Done> done = new CompletableFuture<>();
-        Channel channel = BackendConnection.open(gateway, lease, loop, new BackendCancel(key))
-                .channel();
-        channel.closeFuture().addListener(closed -> done.complete(Done.getInstance()));
-        loop.schedule(
-                () -> channel.close(),
-                gateway.settings().times().backendConnect().multipliedBy(2).toMillis(),
-                TimeUnit.MILLISECONDS);
+        long limitMillis =
+                gateway.settings().times().backendConnect().multipliedBy(2).toMillis();
+        BackendConnection.open(gateway, lease, loop, new BackendCancel(key), connecting -> {
+            Channel channel = connecting.channel();
+            channel.closeFuture().addListener(closed -> done.complete(Done.getInstance()));
+            loop.schedule(() -> channel.close(), limitMillis, TimeUnit.MILLISECONDS);
+        });
         return done;
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.gateway.server;
 
+import java.util.function.Consumer;
+import java.util.Objects;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -120,29 +122,51 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
     private static BackendConnection connect(BackendConnection connection, EventLoop loop) {
         GatewayContext gateway = connection.gateway;
         gateway.metrics().backendConnects.increment();
-        ChannelFuture connecting = open(gateway, connection.lease, loop, connection);
-        connection.channel = connecting.channel();
+        open(gateway, connection.lease, loop, connection, connection::opened);
         connection.timeout = loop.schedule(
                 () -> connection.fail("login timeout"),
                 gateway.settings().times().backendLogin().toMillis(),
                 TimeUnit.MILLISECONDS);
+        return connection;
+    }
+
+    private void opened(ChannelFuture connecting) {
+        if (phase == Phase.CLOSED) {
+            connecting.channel().close();
+            return;
+        }
+        channel = connecting.channel();
         connecting.addListener(done -> {
             if (!done.isSuccess()) {
-                connection.fail(String.valueOf(done.cause().getMessage()));
+                fail(reason(done.cause()));
             }
         });
-        return connection;
+    }
+
+    private static String reason(Throwable cause) {
+        return Objects.requireNonNullElse(cause.getMessage(), cause.getClass().getSimpleName());
     }
 
     /**
      * Connects, to the writer's Unix socket if it is on this machine, or else with TLS. The handler may speak when it sees
      * {@link #isReady}.
+     *
+     * <p>The socket is opened in a task of its own. Netty finds the channel of an event by its file descriptor, so a
+     * socket that is opened between two events could get those of a socket that was just closed, and would then fail.
+     *
+     * @param whenOpened runs on the loop when the connect has begun
      */
-    static ChannelFuture open(
-            GatewayContext gateway, Lease lease, EventLoop loop, ChannelInboundHandlerAdapter handler) {
-        ChannelFuture connecting = channelTo(gateway, lease, loop, handler);
-        gateway.backends().add(connecting.channel());
-        return connecting;
+    static void open(
+            GatewayContext gateway,
+            Lease lease,
+            EventLoop loop,
+            ChannelInboundHandlerAdapter handler,
+            Consumer<ChannelFuture> whenOpened) {
+        loop.execute(() -> {
+            ChannelFuture connecting = channelTo(gateway, lease, loop, handler);
+            gateway.backends().add(connecting.channel());
+            whenOpened.accept(connecting);
+        });
     }
 
     private static ChannelFuture channelTo(
@@ -306,7 +330,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
                 logIn(ctx);
             } else {
                 gateway.metrics().backendTlsErrors.increment();
-                fail("TLS handshake: " + handshake.cause().getMessage());
+                fail("TLS handshake: " + reason(handshake.cause()));
             }
         }
         super.userEventTriggered(ctx, event);
@@ -423,7 +447,7 @@ final class BackendConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        fail(String.valueOf(cause.getMessage()));
+        fail(reason(cause));
         ctx.close();
     }
 }

@@ -178,7 +178,7 @@ public final class GatewayServer {
                 sockets,
                 epoll ? Optional.of(EpollDomainSocketChannel::new) : Optional.empty(),
                 ConcurrentHashMap.newKeySet(),
-                new DefaultChannelGroup(GlobalEventExecutor.INSTANCE),
+                new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, /* stayClosed= */ true),
                 new AtomicInteger(),
                 new AtomicInteger(),
                 new AtomicLong(),

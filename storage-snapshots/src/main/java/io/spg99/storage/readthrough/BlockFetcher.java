@@ -465,6 +465,10 @@ final class BlockFetcher {
                                     piece.file(), block, PresenceMap.FILLING, e == null ? filled : PresenceMap.MISSING);
                         }
                     }
+                    if (e == null) {
+                        // An eviction that began before this point may have missed the blocks in its count of the cache.
+                        evictor.countFetched(count);
+                    }
                     loop.submit(() -> {
                         if (e == null) {
                             measure(nanos, others);
@@ -483,7 +487,6 @@ final class BlockFetcher {
             throw new CompletionException(e);
         }
         statistics.countFetched(fill.count);
-        evictor.countFetched(fill.count);
     }
 
     private void measure(long nanos, int otherRequests) {

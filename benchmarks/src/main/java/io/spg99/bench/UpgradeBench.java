@@ -15,6 +15,7 @@ import io.spg99.tests.process.LocalPostgres;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,6 +37,13 @@ final class UpgradeBench extends Benchmark {
     private static final PostgresMajor NEW = PostgresMajor.ALL.getLast();
     private static final String DATABASES = "/v2/tenants/demo/dbs";
     private static final String WRITE = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = 1";
+
+    /** No change of collation affects this index. An upgrade that rebuilt it would pause longer for a larger table. */
+    private static final String INDEX_WITHOUT_TEXT = """
+            CREATE TYPE account_state AS ENUM ('open', 'closed');
+            CREATE DOMAIN credit AS int;
+            ALTER TABLE pgbench_accounts ADD state account_state DEFAULT 'open', ADD credit credit DEFAULT 0;
+            CREATE INDEX ON pgbench_accounts (state, credit) WHERE aid % 10 = 0""";
 
     @Option(
             names = "--sizes",
@@ -109,11 +117,14 @@ final class UpgradeBench extends Benchmark {
     }
 
     private void fill(Connection connection, Map<String, String> login, String size) throws Exception {
-        try (connection) {
+        try (connection;
+                Statement statement = connection.createStatement()) {
             PgBenchTables.fill(
                     new PgBench("load", login),
                     connection,
                     PgBenchTables.accounts(PgBenchTables.megabytes(spec, size)));
+            connection.setAutoCommit(true);
+            statement.execute(INDEX_WITHOUT_TEXT);
         }
     }
 

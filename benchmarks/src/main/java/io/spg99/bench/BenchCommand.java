@@ -41,6 +41,7 @@ import picocli.CommandLine.Spec;
             TemplateBench.class,
             ThreadsBench.class,
             UpgradeBench.class,
+            WritesBench.class,
             GatewayBench.class,
             GatewayProcess.class,
             HandoffBench.class

@@ -44,7 +44,7 @@ final class CommitBench extends Benchmark {
     /** Few, so that the compilers get a processor: they have a lower priority. */
     private static final int WARM_UP_CLIENTS = 4;
 
-    private static final String LOOPBACK = "127.0.0.1";
+    static final String LOOPBACK = "127.0.0.1";
 
     private static final Duration STREAMING_LIMIT = Duration.ofSeconds(60);
 
@@ -199,14 +199,15 @@ final class CommitBench extends Benchmark {
         return Map.of("PGHOST", socket, "PGPORT", "" + server.port(), "PGUSER", "local", "PGDATABASE", "postgres");
     }
 
-    private static Map<String, String> encrypted(LocalPostgres server) {
+    static Map<String, String> encrypted(LocalPostgres server) {
         Map<String, String> address = new HashMap<>(local(server));
         address.put("PGHOST", LOOPBACK);
         address.put("PGSSLMODE", "require");
         return address;
     }
 
-    private static void startWithStandbys(LocalPostgres primary, Path directory, List<LocalPostgres> servers)
+    /** Starts the primary and three standbys, two of which must have each commit. It adds the standbys to the servers. */
+    static void startWithStandbys(LocalPostgres primary, Path directory, List<LocalPostgres> servers)
             throws IOException, SQLException, InterruptedException {
         List<LocalPostgres> standbys = new ArrayList<>();
         for (String name : List.of("sb1", "sb2", "sb3")) {

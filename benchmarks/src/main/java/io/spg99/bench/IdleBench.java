@@ -83,7 +83,7 @@ final class IdleBench extends Benchmark {
                 "--baseline needs --rows nodes, and a directory with jars.");
     }
 
-    private static boolean hasJars(Path directory) {
+    static boolean hasJars(Path directory) {
         try {
             return !IdleNodes.classPath(directory).isEmpty();
         } catch (IOException e) {

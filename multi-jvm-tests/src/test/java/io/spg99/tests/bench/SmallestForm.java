@@ -164,6 +164,13 @@ enum SmallestForm {
             directory pause: median # ms, most # ms (# ms without a restore); whole restore: median # ms
             bucket pause: median # ms, most # ms (# ms without a restore); whole restore: median # ms
             # MB in object storage, # kB for each"""),
+    WRITES(Subject.TRANSACTIONS, "writes --seconds 0 --clients 1", """
+            events, round 1, 0 s
+            upserts, round 1, 0 s
+            SPG99 # # # # #
+            stock # # # # # - #
+            stock, 3 standbys # # # # # - #
+            all tables had the right number of rows"""),
     REPLAY(
             Subject.COPIES,
             "replay --size 1MB --load-size 1MB --seconds 0 --snapshots 1 --clients 1 --think-time 100",

@@ -466,7 +466,8 @@ final class BlockFetcher {
                         }
                     }
                     if (e == null) {
-                        // An eviction that began before this point may have missed the blocks in its count of the cache.
+                        // An eviction that began before this point may have missed the blocks in its count of the
+                        // cache.
                         evictor.countFetched(count);
                     }
                     loop.submit(() -> {

@@ -1,0 +1,171 @@
+package io.spg99.bench;
+
+import io.spg99.bench.WriteRun.Figures;
+import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.storage.file.FileTree;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.LocalPostgres;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Writes for minutes, on one side after the other. Each run has new servers, and no others run meanwhile. */
+@Command(
+        name = "writes",
+        footer = "spg99 bench writes --only events --seconds 60",
+        description = "Sustained inserts and upserts, beside stock PostgreSQL alone and with three standbys.")
+final class WritesBench extends Benchmark {
+
+    private static final String OURS = "SPG99";
+    private static final String OTHER_BUILD = "SPG99, other build";
+    private static final String STOCK = "stock";
+    private static final String WITH_STANDBYS = "stock, 3 standbys";
+    private static final String COLUMNS = "%-20s %9s %13s %13s %8s %12s %11s %13s%n";
+
+    @Option(
+            names = "--only",
+            split = ",",
+            paramLabel = "LOAD",
+            defaultValue = "events,upserts",
+            description = "What to write (default: ${DEFAULT-VALUE}).")
+    private List<WriteLoad> loads = List.of();
+
+    @Option(names = "--seconds", description = PgBench.SECONDS_HELP)
+    private int seconds = 300;
+
+    @Option(names = "--rounds", description = "Interleaved rounds (default: ${DEFAULT-VALUE}).")
+    private int rounds = 1;
+
+    @Option(names = "--clients", description = "Clients of pgbench (default: ${DEFAULT-VALUE}).")
+    private int clients = 4;
+
+    @Option(names = "--profile", description = "The database's size, L1 to L5 (default: ${DEFAULT-VALUE}).")
+    private String profile = "L2";
+
+    @Option(
+            names = "--baseline",
+            paramLabel = "DIR",
+            description = "A directory with all jars of another build, which is measured too.")
+    private Optional<Path> baseline = Optional.empty();
+
+    @Option(names = "--no-stock", description = "Leave out the stock servers.")
+    private boolean noStock;
+
+    /** That of the profile. It is known after the first run, and the stock servers get the same. */
+    private String sharedBuffers = "";
+
+    @Override
+    void checkOptions() {
+        refuseIf(clients < 1 || rounds < 1, "--clients and --rounds must be at least 1");
+        refuseIf(seconds < 0, "--seconds must not be negative");
+        refuseIf(!profile.matches("L[1-5]"), "--profile must be one of L1 to L5");
+        refuseIf(loads.isEmpty(), "--only must name a load");
+        refuseIf(baseline.isPresent() && !IdleBench.hasJars(baseline.get()), "--baseline needs a directory with jars");
+    }
+
+    @Override
+    void measure(Path directory) throws Exception {
+        for (int round = 1; round <= rounds; round++) {
+            for (WriteLoad load : loads) {
+                Map<String, Figures> sides =
+                        measure(new WriteRun(load, clients, Duration.ofSeconds(seconds), directory));
+                System.out.printf("%n%s, round %d, %d s%n", load.name().toLowerCase(Locale.ROOT), round, seconds);
+                print(sides);
+            }
+        }
+        System.out.println("all tables had the right number of rows");
+    }
+
+    private Map<String, Figures> measure(WriteRun run) throws Exception {
+        Path data = run.directory().resolve("dev");
+        Map<String, Figures> sides = new LinkedHashMap<>();
+        sides.put(OURS, onPlatform(run, OURS, DevProcess.start(data)));
+        if (baseline.isPresent()) {
+            DevProcess other = DevProcess.startOtherBuild(IdleNodes.classPath(baseline.get()), data);
+            sides.put(OTHER_BUILD, onPlatform(run, OTHER_BUILD, other));
+        }
+        if (!noStock) {
+            sides.put(STOCK, onStock(run, STOCK));
+            sides.put(WITH_STANDBYS, onStock(run, WITH_STANDBYS));
+        }
+        return sides;
+    }
+
+    /** Stops the platform afterwards, and deletes its data. */
+    private Figures onPlatform(WriteRun run, String name, DevProcess dev) throws Exception {
+        Figures figures;
+        try (dev) {
+            PlatformParent database = new PlatformParent(dev, dev.get("database"), 0);
+            database.change("{\"size\": \"%s\", \"autoscale\": false, \"idle_timeout\": \"never\"}".formatted(profile));
+            dev.api().stop(dev.get("tenant"), dev.get("database"));
+            sharedBuffers = HeavyWork.sharedBuffers(database);
+            figures = run.measure(new WriteRun.Side(
+                    new PgBench(name, CommitBench.gateway(dev)),
+                    database::connect,
+                    Optional.of(dev.data().resolve("objects"))));
+        }
+        FileTree.delete(dev.data());
+        return figures;
+    }
+
+    private Figures onStock(WriteRun run, String name) throws Exception {
+        Path directory = run.directory().resolve("stock");
+        List<LocalPostgres> servers = new ArrayList<>();
+        Figures figures;
+        try {
+            LocalPostgres primary = LocalPostgres.create(directory.resolve("primary"));
+            servers.add(primary);
+            // The standbys are copies, so a setting in this file reaches them too.
+            Files.writeString(
+                    primary.data().resolve("postgresql.auto.conf"), "shared_buffers = '" + sharedBuffers + "'\n");
+            primary.useTls(PlatformPki.open(directory.resolve("pki"), Clock.systemUTC())
+                    .gatewayServer(List.of(CommitBench.LOOPBACK)));
+            if (name.equals(WITH_STANDBYS)) {
+                CommitBench.startWithStandbys(primary, directory, servers);
+            } else {
+                primary.start();
+            }
+            figures = run.measure(new WriteRun.Side(
+                    new PgBench(name, CommitBench.encrypted(primary)), primary::connect, Optional.empty()));
+        } finally {
+            for (LocalPostgres server : servers) {
+                server.close();
+            }
+        }
+        FileTree.delete(directory);
+        return figures;
+    }
+
+    private static void print(Map<String, Figures> sides) {
+        System.out.printf(
+                COLUMNS,
+                "",
+                "rows/s",
+                "slowest 5 %",
+                "CPU us/row",
+                "WAL MB",
+                "checkpoints",
+                "stored/WAL",
+                "SPG99 to it");
+        double ours = sides.values().iterator().next().rate();
+        sides.forEach((name, run) -> System.out.printf(
+                COLUMNS,
+                name,
+                Math.round(run.rate()),
+                Math.round(run.slowRate()),
+                Math.round(run.cpuMicrosPerRow()),
+                Math.round(run.wal() / 1e6),
+                run.checkpoints(),
+                run.stored().isPresent() ? Ratio.text((double) run.stored().getAsLong(), (double) run.wal()) : "-",
+                Ratio.text(ours, run.rate())));
+    }
+}

@@ -15,12 +15,17 @@ public final class CronExtension {
     public static final String NAME = "pg_cron";
 
     /** These files also run in an extension that an earlier release has created. */
-    private static final String[] FUNCTIONS = {"schedules.sql", "checks.sql", "functions.sql", "scheduler.sql"};
+    private static final String[] FUNCTIONS = {
+        "schedules.sql", "checks.sql", "functions.sql", "scheduler.sql", "forwards.sql"
+    };
 
-    private static final String IS_OLD = """
-            SELECT 1 FROM pg_extension e WHERE extname = 'pg_cron' AND NOT EXISTS (
+    /** A condition on a row {@code e} of pg_extension. Any role may have made a schema of this name beside an old extension. */
+    static final String IS_UPDATED = """
+            EXISTS (
                 SELECT FROM pg_depend JOIN pg_namespace n ON n.oid = objid
                 WHERE classid = 'pg_namespace'::regclass AND refobjid = e.oid AND deptype = 'e' AND nspname = 'cron_internal')""";
+
+    private static final String IS_OLD = "SELECT 1 FROM pg_extension e WHERE extname = 'pg_cron' AND NOT " + IS_UPDATED;
 
     /** Earlier releases have granted these, so a role with BYPASSRLS could change every job. */
     private static final String REVOKE = """

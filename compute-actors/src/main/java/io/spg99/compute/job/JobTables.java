@@ -52,8 +52,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
     /** The statistics of statements leave out those that begin like this. */
     private static final String MARK = "/* spg99 */ ";
 
-    private static final String OWNER = MARK + "SELECT " + hexOf("pg_catalog.pg_get_userbyid(extowner)")
-            + " FROM pg_catalog.pg_extension WHERE extname = '" + CronExtension.NAME + "'";
+    private static final String OWNER = MARK + "SELECT " + hexOf("pg_catalog.pg_get_userbyid(extowner)") + ", "
+            + CronExtension.IS_UPDATED + " FROM pg_catalog.pg_extension e WHERE extname = '" + CronExtension.NAME + "'";
 
     private static final String MAY_BECOME = MARK + """
             SELECT rolcanlogin, NOT rolsuper AND pg_catalog.pg_has_role(SESSION_USER, oid, 'SET')
@@ -103,18 +103,21 @@ public record JobTables(Path socket, String database, String tenantRole) {
     /** Records the outcomes, plans changed jobs and claims runs, in one transaction. */
     public State poll(Request request) throws IOException {
         String owner;
+        String schema;
         try (QuietSession session = logIn(tenantRole)) {
             List<List<String>> found = session.run(OWNER, RESULT_BYTES).orThrow();
             if (found.isEmpty()) {
                 return State.NO_EXTENSION;
             }
             owner = text(found.getFirst().getFirst());
+            // The jobs also run while the update of an earlier release's extension fails.
+            schema = found.getFirst().get(1).equals("t") ? "cron_internal" : "cron";
             if (owner.equals(tenantRole)) {
-                return poll(session, request);
+                return poll(session, schema, request);
             }
         }
         try (QuietSession session = logIn(owner)) {
-            return poll(session, request);
+            return poll(session, schema, request);
         }
     }
 
@@ -129,8 +132,9 @@ public record JobTables(Path socket, String database, String tenantRole) {
         return role.startsWith("spg99_");
     }
 
-    private static State poll(QuietSession session, Request request) throws IOException {
-        List<List<String>> rows = session.run(statements(request), RESULT_BYTES).orThrow();
+    private static State poll(QuietSession session, String schema, Request request) throws IOException {
+        List<List<String>> rows =
+                session.run(statements(schema, request), RESULT_BYTES).orThrow();
         try {
             List<JobRun> claimed = new ArrayList<>();
             for (List<String> row : marked(rows, "run", room(request))) {
@@ -190,8 +194,8 @@ public record JobTables(Path socket, String database, String tenantRole) {
         return running.stream().map(JobRun::longFrom).filter(now::isBefore).toList();
     }
 
-    /** Each argument has its exact type. Otherwise a role with CREATE on the schema could add a better match. */
-    private static String statements(Request request) {
+    /** Each argument has its exact type. Otherwise a role with CREATE on the schema cron could add a better match. */
+    private static String statements(String schema, Request request) {
         String now = literal(request.now());
         // The database may have been created, or its jobs turned on, by a clock that was ahead.
         String since = literal(request.claimSince()
@@ -201,33 +205,34 @@ public record JobTables(Path socket, String database, String tenantRole) {
         // The functions could not catch the failure of a deferred trigger.
         all.add("SET CONSTRAINTS ALL IMMEDIATE");
         request.ended()
-                .forEach((run, outcome) ->
-                        all.add("SELECT cron.record_run(%d::bigint, nullif(%d, 0), '%s'::text, %s, %s)"
-                                .formatted(
-                                        run.id(),
-                                        run.pid(),
-                                        outcome.sqlState().isPresent() ? "failed" : "succeeded",
-                                        literal(ShownText.shortened(outcome.message(), LONGEST_MESSAGE)),
-                                        literal(outcome.at()))));
+                .forEach((run, outcome) -> all.add("SELECT %s.record_run(%d::bigint, nullif(%d, 0), '%s'::text, %s, %s)"
+                        .formatted(
+                                schema,
+                                run.id(),
+                                run.pid(),
+                                outcome.sqlState().isPresent() ? "failed" : "succeeded",
+                                literal(ShownText.shortened(outcome.message(), LONGEST_MESSAGE)),
+                                literal(outcome.at()))));
         request.running()
                 .forEach(run -> all.add(
-                        "SELECT cron.record_run(%d::bigint, nullif(%d, 0), NULL::text, NULL::text, NULL::timestamptz)"
-                                .formatted(run.id(), run.pid())));
+                        "SELECT %s.record_run(%d::bigint, nullif(%d, 0), NULL::text, NULL::text, NULL::timestamptz)"
+                                .formatted(schema, run.id(), run.pid())));
         String ended = array(request.ended().keySet(), JobRun::id);
         all.add("SELECT 'unrecorded', runid FROM cron.job_run_details WHERE runid = ANY (%s) AND status = 'running'"
                 .formatted(ended));
         all.add(
                 "SELECT 'unscheduled', r.id FROM unnest(%s) r (id) WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = r.id)"
                         .formatted(array(request.running(), JobRun::jobId)));
-        all.add("SELECT 'lost', %s FROM cron.fail_lost_runs(%s || %s, %s) LIMIT %d"
-                .formatted(labelOf(""), array(request.running(), JobRun::id), ended, now, MOST_RUNS));
-        all.add("SELECT 'more', cron.plan_jobs(%s, %s)".formatted(now, since));
-        all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM cron.claim_runs(%s, %s, %s, %d)"
+        all.add("SELECT 'lost', %s FROM %s.fail_lost_runs(%s || %s, %s) LIMIT %d"
+                .formatted(labelOf(""), schema, array(request.running(), JobRun::id), ended, now, MOST_RUNS));
+        all.add("SELECT 'more', %s.plan_jobs(%s, %s)".formatted(schema, now, since));
+        all.add("SELECT 'run', run, (job).jobid, %s, %s, %s, %s FROM %s.claim_runs(%s, %s, %s, %d)"
                 .formatted(
                         labelOf("(job)."),
                         hexOf("(job).username"),
                         hexOf("(job).command"),
                         millisOf("due_at"),
+                        schema,
                         now,
                         since,
                         array(request.running(), JobRun::jobId),

@@ -1,7 +1,7 @@
 -- The checks of a job, and the functions of the triggers on cron.job.
 
 -- A restore can name its source in cron.database_name, so that the source's own jobs stay active under a new name.
-CREATE OR REPLACE FUNCTION cron.check_database(database text) RETURNS text
+CREATE FUNCTION cron_internal.check_database(database text) RETURNS text
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF database = current_database() OR database = current_setting('cron.database_name', true) THEN
@@ -14,7 +14,7 @@ BEGIN
 END $$;
 
 -- The agent checks this again before each run, with SQL that the extension's owner cannot replace.
-CREATE OR REPLACE FUNCTION cron.check_role(username text) RETURNS text
+CREATE FUNCTION cron_internal.check_role(username text) RETURNS text
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     wanted pg_roles := (SELECT r FROM pg_roles r WHERE rolname::text = username);
@@ -62,10 +62,10 @@ BEGIN
     END IF;
     BEGIN
         IF activates OR NEW.database IS DISTINCT FROM OLD.database THEN
-            NEW.database := cron.check_database(NEW.database);
+            NEW.database := cron_internal.check_database(NEW.database);
         END IF;
         IF activates OR NEW.schedule IS DISTINCT FROM OLD.schedule THEN
-            PERFORM cron.parse_schedule(NEW.schedule);
+            PERFORM cron_internal.parse_schedule(NEW.schedule);
         END IF;
     EXCEPTION WHEN feature_not_supported OR invalid_parameter_value THEN
         IF TG_OP = 'UPDATE' THEN
@@ -103,7 +103,7 @@ END $$;
 
 -- Makes the triggers fire with any session_replication_role. ENABLE TRIGGER ALL undoes that, as at the end of a
 -- data-only restore, so each poll calls this again.
-CREATE OR REPLACE FUNCTION cron.enable_triggers_always() RETURNS void
+CREATE FUNCTION cron_internal.enable_triggers_always() RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = 'cron.job'::regclass AND tgenabled = 'O'

@@ -8,7 +8,7 @@ CREATE TRIGGER cron_job_cache_invalidate AFTER INSERT OR UPDATE OR DELETE OR TRU
 CREATE TRIGGER cron_job_replicated AFTER INSERT OR UPDATE OR DELETE ON cron.job
     FOR EACH ROW EXECUTE FUNCTION cron.job_cache_invalidate();
 
-SELECT cron.enable_triggers_always();
+SELECT cron_internal.enable_triggers_always();
 
 REVOKE ALL ON FUNCTION cron.schedule_in_database, cron.alter_job, cron.note_change, cron.enable_triggers_always,
     cron.can_run, cron.plan_jobs, cron.record_run, cron.fail_lost_runs, cron.claim_runs FROM PUBLIC;

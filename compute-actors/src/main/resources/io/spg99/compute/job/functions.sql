@@ -2,8 +2,18 @@
 -- in SQL can do only one of the two, so each of ours passes its caller to a function of the same name in cron_internal.
 -- That schema is separate, because users revoke all privileges in the schema cron and grant only what pg_cron needs.
 --
--- Every call names the exact types of its arguments. Otherwise a role with CREATE on a schema could add a better match.
+-- Our code calls no function of the schema cron. A role with CREATE there could add one that makes the call ambiguous.
 
+-- The owner's default privileges may have granted CREATE.
+DO $$
+DECLARE
+    other text;
+BEGIN
+    FOR other IN SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_namespace, aclexplode(nspacl)
+                 WHERE nspname = 'cron_internal' AND privilege_type = 'CREATE' AND grantee <> nspowner LOOP
+        EXECUTE 'REVOKE CREATE ON SCHEMA cron_internal FROM ' || other;
+    END LOOP;
+END $$;
 GRANT USAGE ON SCHEMA cron_internal TO PUBLIC;
 
 -- A role can make a value of this type only from its own name, and cannot store one.
@@ -37,7 +47,7 @@ BEGIN
 END $$;
 
 -- A job of the same name and role is replaced, and stays inactive if it was.
-CREATE OR REPLACE FUNCTION cron.store_job(job_name text, job_schedule text, job_command text, job_role text, is_active boolean)
+CREATE FUNCTION cron_internal.store_job(job_name text, job_schedule text, job_command text, job_role text, is_active boolean)
 RETURNS bigint LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     stored bigint;
@@ -46,7 +56,7 @@ BEGIN
         RAISE null_value_not_allowed USING
             MESSAGE = format('%s can not be NULL', CASE WHEN job_schedule IS NULL THEN 'schedule' ELSE 'command' END);
     END IF;
-    PERFORM cron.parse_schedule(job_schedule), cron.check_role(job_role);
+    PERFORM cron_internal.parse_schedule(job_schedule), cron_internal.check_role(job_role);
     PERFORM set_config('search_path', cron_internal.trigger_path(), true);
     INSERT INTO cron.job (schedule, command, username, active, jobname)
     VALUES (job_schedule, job_command, job_role, is_active, job_name)
@@ -68,7 +78,7 @@ CREATE FUNCTION cron_internal.schedule(caller cron_internal.caller, schedule tex
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     PERFORM cron_internal.check_caller(caller::name, 'cron.schedule(text, text)'::regprocedure);
-    RETURN cron.store_job(NULL::text, schedule, command, caller::text, true);
+    RETURN cron_internal.store_job(NULL::text, schedule, command, caller::text, true);
 END $$;
 
 CREATE OR REPLACE FUNCTION cron.schedule(job_name text, schedule text, command text) RETURNS bigint
@@ -84,7 +94,7 @@ BEGIN
     IF job_name IS NULL THEN
         RAISE null_value_not_allowed USING MESSAGE = 'job_name can not be NULL';
     END IF;
-    RETURN cron.store_job(job_name, schedule, command, caller::text, true);
+    RETURN cron_internal.store_job(job_name, schedule, command, caller::text, true);
 END $$;
 
 CREATE OR REPLACE FUNCTION cron.schedule_in_database(job_name text, schedule text, command text, database text,
@@ -104,8 +114,8 @@ BEGIN
     IF job_name IS NULL THEN
         RAISE null_value_not_allowed USING MESSAGE = 'job_name can not be NULL';
     END IF;
-    PERFORM cron.check_database(coalesce(database, current_database()::text));
-    RETURN cron.store_job(job_name, schedule, command, coalesce(username, caller::text), coalesce(active, true));
+    PERFORM cron_internal.check_database(coalesce(database, current_database()::text));
+    RETURN cron_internal.store_job(job_name, schedule, command, coalesce(username, caller::text), coalesce(active, true));
 END $$;
 
 CREATE OR REPLACE FUNCTION cron.alter_job(job_id bigint, schedule text DEFAULT NULL, command text DEFAULT NULL,
@@ -128,7 +138,7 @@ BEGIN
     ELSIF num_nonnulls(schedule, command, database, username, active) = 0 THEN
         RAISE internal_error USING MESSAGE = 'no updates specified', HINT = 'Name what should change, as in active := false.';
     ELSIF username IS NOT NULL THEN
-        PERFORM cron.check_role(username);
+        PERFORM cron_internal.check_role(username);
     END IF;
     PERFORM set_config('search_path', cron_internal.trigger_path(), true);
     UPDATE cron.job j

@@ -1,5 +1,5 @@
 -- What the agent calls, in a session of the extension's owner (JobTables.java). It passes the time, so tests can too.
--- An earlier release calls the functions of the schema cron after a rollback, so their signatures must stay.
+-- An earlier release calls these functions through forwards.sql after a rollback, so their signatures must stay.
 
 ALTER TABLE cron.job_plan
     -- A plan that was made in the future shows that the clock has been set back.
@@ -61,12 +61,12 @@ BEGIN
         WHERE runid = ANY (%L::bigint[])$sql$, runs), run);
 END $$;
 
-CREATE OR REPLACE FUNCTION cron.can_run(job cron.job) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE FUNCTION cron_internal.can_run(job cron.job) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
-    PERFORM cron.parse_schedule(job.schedule);
+    PERFORM cron_internal.parse_schedule(job.schedule);
     -- A job that the triggers have seen is this database's, also under an earlier name.
     IF NOT EXISTS (SELECT FROM cron.job_change WHERE jobid = job.jobid) THEN
-        PERFORM cron.check_database(job.database);
+        PERFORM cron_internal.check_database(job.database);
     END IF;
     RETURN true;
 EXCEPTION WHEN feature_not_supported OR invalid_parameter_value THEN
@@ -76,7 +76,7 @@ END $$;
 
 -- Computes the next times of new and changed jobs, and forgets the due times before "since". One call plans a limited
 -- number of jobs, and returns whether another poll must follow at once.
-CREATE OR REPLACE FUNCTION cron.plan_jobs(at timestamptz, since timestamptz) RETURNS boolean
+CREATE FUNCTION cron_internal.plan_jobs(at timestamptz, since timestamptz) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     most constant int := 500;
@@ -85,7 +85,7 @@ DECLARE
     unusable bigint[];
     renamed bigint[];
 BEGIN
-    PERFORM cron.enable_triggers_always();
+    PERFORM cron_internal.enable_triggers_always();
     -- Earlier releases have only the runs to tell which times have passed. A run starts within a minute of its due time,
     -- unless its message names that time. The plan may be of any age, so it is checked once.
     UPDATE cron.job_plan p SET planned_at = 'infinity', ran = (
@@ -97,7 +97,7 @@ BEGIN
     WHERE planned_at IS NULL;
     -- A restore without triggers can bring jobs that cannot run here. They get no plan, even if they stay active.
     unusable := ARRAY(SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
-                      WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron.can_run(j) END);
+                      WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron_internal.can_run(j) END);
     IF unusable <> '{}' THEN
         IF cron_internal.try_write(format('UPDATE cron.job SET active = false WHERE jobid = ANY (%L::bigint[])', unusable)) THEN
             unusable := ARRAY(SELECT jobid FROM cron.job WHERE jobid = ANY (unusable) AND active);
@@ -108,19 +108,19 @@ BEGIN
     -- The platform notices a corrected clock at the next full minute, so the times since the last one are still due.
     -- If the clock is behind now, the time of the old plan in "ran" prevents a late run after its correction.
     UPDATE cron.job_plan SET planned_at = at,
-        next_at = least(next_at, cron.next_time(schedule, CASE WHEN is_interval THEN at ELSE at - interval '70 seconds' END, time_zone)),
+        next_at = least(next_at, cron_internal.next_time(schedule, CASE WHEN is_interval THEN at ELSE at - interval '70 seconds' END, time_zone)),
         ran = CASE WHEN isempty(ran) AND planned_at < next_at THEN multirange(tstzrange(planned_at, planned_at, '[]')) ELSE ran END
     WHERE jobid IN (SELECT jobid FROM cron.job_plan WHERE planned_at > at + interval '10 seconds' LIMIT most);
     GET DIAGNOSTICS replanned = ROW_COUNT;
     INSERT INTO cron.job_plan
-    SELECT jobid, wanted, cron.time_zone(),
-        cron.next_time(wanted, CASE WHEN unchanged THEN since ELSE greatest(since, least(at, changed_at)) END),
+    SELECT jobid, wanted, cron_internal.time_zone(),
+        cron_internal.next_time(wanted, CASE WHEN unchanged THEN since ELSE greatest(since, least(at, changed_at)) END),
         coalesce(wanted ~* 'second', false), at
     FROM (
         SELECT jobid, wanted, unchanged, CASE WHEN p.schedule IS DISTINCT FROM wanted THEN c.changed_at END AS changed_at
         FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid) LEFT JOIN cron.job_change c USING (jobid),
             LATERAL (SELECT CASE WHEN j.active THEN j.schedule END) w (wanted),
-            LATERAL (SELECT (p.schedule, p.time_zone) IS NOT DISTINCT FROM (wanted, cron.time_zone())) u (unchanged)
+            LATERAL (SELECT (p.schedule, p.time_zone) IS NOT DISTINCT FROM (wanted, cron_internal.time_zone())) u (unchanged)
         WHERE (j.active OR j.database = current_database() OR p.jobid IS NOT NULL) AND (NOT unchanged OR p.next_at < since)
             AND jobid <> ALL (unusable)
         LIMIT most) outdated
@@ -137,7 +137,7 @@ BEGIN
 END $$;
 
 -- Leaves a row that a user has locked, or for which the poll has no time. The agent sees that, and calls again later.
-CREATE OR REPLACE FUNCTION cron.record_run(run bigint, pid int, outcome text, message text, at timestamptz) RETURNS void
+CREATE FUNCTION cron_internal.record_run(run bigint, pid int, outcome text, message text, at timestamptz) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     PERFORM FROM cron.job_run_details
@@ -154,7 +154,7 @@ BEGIN
 END $$;
 
 -- Records as failed the runs that this server is not running, and returns their jobs.
-CREATE OR REPLACE FUNCTION cron.fail_lost_runs(running bigint[], at timestamptz) RETURNS TABLE (jobid bigint, jobname text)
+CREATE FUNCTION cron_internal.fail_lost_runs(running bigint[], at timestamptz) RETURNS TABLE (jobid bigint, jobname text)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     lost bigint[] := ARRAY(
@@ -172,7 +172,7 @@ BEGIN
 END $$;
 
 -- Starts a run for each of the jobs that have been due longest. One run stands for all times that a job has missed.
-CREATE OR REPLACE FUNCTION cron.claim_runs(at timestamptz, since timestamptz, busy_jobs bigint[], room int)
+CREATE FUNCTION cron_internal.claim_runs(at timestamptz, since timestamptz, busy_jobs bigint[], room int)
 RETURNS TABLE (run bigint, job cron.job, due_at timestamptz)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -192,23 +192,23 @@ BEGIN
         EXIT WHEN cron_internal.is_out_of_time();
         last_run := (SELECT max(upper(r)) FROM unnest(due.ran) r WHERE lower(r) <= at);
         IF due.next_at <= last_run THEN
-            UPDATE cron.job_plan SET next_at = cron.next_time(schedule, last_run, time_zone), planned_at = at WHERE jobid = due.jobid;
+            UPDATE cron.job_plan SET next_at = cron_internal.next_time(schedule, last_run, time_zone), planned_at = at WHERE jobid = due.jobid;
             CONTINUE;
         END IF;
         -- Consecutive due times share a range. Beyond the limit, the shortest gaps count as times that have run.
         times := due.ran + multirange(tstzrange(
-            CASE WHEN cron.next_time(due.schedule, last_run, due.time_zone) = due.next_at THEN last_run ELSE due.next_at END,
+            CASE WHEN cron_internal.next_time(due.schedule, last_run, due.time_zone) = due.next_at THEN last_run ELSE due.next_at END,
             due.next_at, '[]'));
         times := times + (SELECT coalesce(range_agg(gap), '{}') FROM (
             SELECT gap FROM unnest(multirange(range_merge(times)) - times) gap
             ORDER BY upper(gap) >= due.next_at DESC, upper(gap) - lower(gap) DESC OFFSET most_ranges - 1) shortest);
         job := due.whole;
         due_at := due.next_at;
-        following := cron.next_time(due.schedule, due_at, due.time_zone);
+        following := cron_internal.next_time(due.schedule, due_at, due.time_zone);
         is_late := following <= at OR at - due_at >= interval '1 minute';
         IF following <= at THEN
             following := CASE WHEN due.is_interval THEN date_bin(following - due_at, at, due_at) + (following - due_at)
-                ELSE cron.next_time(due.schedule, at, due.time_zone) END;
+                ELSE cron_internal.next_time(due.schedule, at, due.time_zone) END;
         END IF;
         UPDATE cron.job_plan SET next_at = following, planned_at = at, ran = times WHERE jobid = due.jobid;
         run := nextval('cron.runid_seq');

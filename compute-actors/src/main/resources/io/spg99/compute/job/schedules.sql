@@ -1,6 +1,6 @@
 -- The meaning of schedules. These functions read no table.
 
-CREATE OR REPLACE FUNCTION cron.refuse_schedule(schedule text, reason text) RETURNS void
+CREATE FUNCTION cron_internal.refuse_schedule(schedule text, reason text) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     RAISE invalid_parameter_value USING
@@ -10,7 +10,7 @@ BEGIN
 END $$;
 
 -- Returns the values that one field allows. The last day of a month is 32, and Sunday is 0.
-CREATE OR REPLACE FUNCTION cron.field_values(schedule text, field text, label text, low int, high int, names text[])
+CREATE FUNCTION cron_internal.field_values(schedule text, field text, label text, low int, high int, names text[])
 RETURNS int[] LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     item text;
@@ -26,7 +26,7 @@ BEGIN
         END IF;
         parts := regexp_match(item, '^(?:[*]|([0-9]{1,9}|[a-z]+)(?:-([0-9]{1,9}|[a-z]+))?)(?:/([0-9]{1,9}))?$');
         IF parts IS NULL THEN
-            PERFORM cron.refuse_schedule(schedule, format('the %s "%s" is no number, range or step', label, left(item, 40)));
+            PERFORM cron_internal.refuse_schedule(schedule, format('the %s "%s" is no number, range or step', label, left(item, 40)));
         END IF;
         step := coalesce(parts[3]::int, 1);
         bounds := ARRAY[low, high];
@@ -36,7 +36,7 @@ BEGIN
                 (SELECT low + place - 1 FROM unnest(names) WITH ORDINALITY named (word, place)
                  WHERE length(parts[i]) >= 3 AND starts_with(word, parts[i])) END;
             IF bounds[i] IS NULL OR bounds[i] NOT BETWEEN low AND high THEN
-                PERFORM cron.refuse_schedule(
+                PERFORM cron_internal.refuse_schedule(
                     schedule, format('the %s "%s" is not between %s and %s', label, left(parts[i], 40), low, high));
             END IF;
         END LOOP;
@@ -46,9 +46,9 @@ BEGIN
             bounds[2] := 7; -- as in FRI-SUN
         END IF;
         IF step = 0 THEN
-            PERFORM cron.refuse_schedule(schedule, format('the %s "%s" has a step of 0', label, item));
+            PERFORM cron_internal.refuse_schedule(schedule, format('the %s "%s" has a step of 0', label, item));
         ELSIF bounds[1] > bounds[2] THEN
-            PERFORM cron.refuse_schedule(schedule, format('the %s "%s" ends before it begins', label, item));
+            PERFORM cron_internal.refuse_schedule(schedule, format('the %s "%s" ends before it begins', label, item));
         END IF;
         allowed := allowed || ARRAY(
             SELECT CASE WHEN label = 'day of week' THEN n % 7 ELSE n END FROM generate_series(bounds[1], bounds[2], step) n);
@@ -57,7 +57,7 @@ BEGIN
 END $$;
 
 -- Returns either seconds or the five fields. If either_day is true, a day must match only one of its two fields.
-CREATE OR REPLACE FUNCTION cron.parse_schedule(schedule text, OUT seconds int, OUT minutes int[], OUT hours int[],
+CREATE FUNCTION cron_internal.parse_schedule(schedule text, OUT seconds int, OUT minutes int[], OUT hours int[],
     OUT days int[], OUT months int[], OUT weekdays int[], OUT either_day boolean)
 LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -65,13 +65,13 @@ DECLARE
     fields text[];
 BEGIN
     IF length(schedule) > 1000 THEN
-        PERFORM cron.refuse_schedule(schedule, 'it has more than 1000 characters');
+        PERFORM cron_internal.refuse_schedule(schedule, 'it has more than 1000 characters');
     END IF;
     written := btrim(regexp_replace(lower(schedule COLLATE "C"), '[[:space:]' || chr(160) || ']+', ' ', 'g'));
     IF written ~ '^[0-9]{1,9} ?seconds?$' THEN
         seconds := substring(written FROM '^[0-9]+');
         IF seconds NOT BETWEEN 1 AND 59 THEN
-            PERFORM cron.refuse_schedule(schedule, 'the seconds are not between 1 and 59');
+            PERFORM cron_internal.refuse_schedule(schedule, 'the seconds are not between 1 and 59');
         END IF;
         RETURN;
     ELSIF written IN ('@reboot', '@restart') THEN
@@ -89,26 +89,26 @@ BEGIN
         WHEN '@annually' THEN '0 0 1 1 *'
         ELSE written END, ' ');
     IF cardinality(fields) <> 5 THEN
-        PERFORM cron.refuse_schedule(schedule, format('it needs 5 fields, and has %s', cardinality(fields)));
+        PERFORM cron_internal.refuse_schedule(schedule, format('it needs 5 fields, and has %s', cardinality(fields)));
     END IF;
-    minutes := cron.field_values(schedule, fields[1], 'minute', 0, 59, '{}'::text[]);
-    hours := cron.field_values(schedule, fields[2], 'hour', 0, 23, '{}'::text[]);
-    days := cron.field_values(schedule, fields[3], 'day of month', 1, 31, '{}'::text[]);
-    months := cron.field_values(schedule, fields[4], 'month', 1, 12,
+    minutes := cron_internal.field_values(schedule, fields[1], 'minute', 0, 59, '{}'::text[]);
+    hours := cron_internal.field_values(schedule, fields[2], 'hour', 0, 23, '{}'::text[]);
+    days := cron_internal.field_values(schedule, fields[3], 'day of month', 1, 31, '{}'::text[]);
+    months := cron_internal.field_values(schedule, fields[4], 'month', 1, 12,
         '{january,february,march,april,may,june,july,august,september,october,november,december}'::text[]);
-    weekdays := cron.field_values(schedule, fields[5], 'day of week', 0, 7,
+    weekdays := cron_internal.field_values(schedule, fields[5], 'day of week', 0, 7,
         '{sunday,monday,tuesday,wednesday,thursday,friday,saturday}'::text[]);
     either_day := NOT starts_with(fields[3], '*') AND NOT starts_with(fields[5], '*');
     IF NOT either_day AND NOT EXISTS (
         SELECT FROM unnest(months) m, unnest(days) d
         WHERE d = 32 OR d <= ('{31,29,31,30,31,30,31,31,30,31,30,31}'::int[])[m])
     THEN
-        PERFORM cron.refuse_schedule(
+        PERFORM cron_internal.refuse_schedule(
             schedule, format('it is never due, because the day of month "%s" is not in the month "%s"', fields[3], fields[4]));
     END IF;
 END $$;
 
-CREATE OR REPLACE FUNCTION cron.time_zone() RETURNS text LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
+CREATE FUNCTION cron_internal.time_zone() RETURNS text LANGUAGE sql STABLE SET search_path = pg_catalog, pg_temp AS $$
     SELECT coalesce(nullif(current_setting('cron.timezone', true), ''), 'GMT')
 $$;
 
@@ -116,10 +116,10 @@ $$;
 --
 -- A local time that daylight saving skips or repeats is due once: as much later as the clock has jumped, or the first
 -- time. A schedule for all hours follows the clock instead, because it would otherwise pause for an hour in autumn.
-CREATE OR REPLACE FUNCTION cron.next_time(schedule text, after timestamptz, zone text DEFAULT cron.time_zone())
+CREATE FUNCTION cron_internal.next_time(schedule text, after timestamptz, zone text DEFAULT cron_internal.time_zone())
 RETURNS timestamptz LANGUAGE plpgsql STRICT SET search_path = pg_catalog, pg_temp SET timezone = 'UTC' AS $$
 DECLARE
-    s record := cron.parse_schedule(schedule);
+    s record := cron_internal.parse_schedule(schedule);
     earliest timestamp;
     today date;
     on_day boolean;

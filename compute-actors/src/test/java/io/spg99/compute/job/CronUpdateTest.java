@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,5 +81,25 @@ class CronUpdateTest {
 
         assertTrue(as("backup", ATTACK).startsWith("42501"));
         assertEquals("2", as(TENANT, "SELECT cron.schedule('@daily', 'SELECT')"));
+        assertEquals(List.of(), poll(Instant.now()).claimed());
+        assertEquals(2, poll(Instant.now().plus(Duration.ofDays(1))).claimed().size());
+    }
+
+    private JobTables.State poll(Instant now) throws IOException {
+        return new JobTables(server.socket, database, TENANT)
+                .poll(new JobTables.Request(now, List.of(), Map.of(), Optional.of(Instant.EPOCH)));
+    }
+
+    @Test
+    void theAgentOfTheEarlierReleaseCanStillRunJobs() throws IOException {
+        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
+
+        assertEquals("f\n1|SELECT\n\n1|SELECT\n1|\nsucceeded\nfailed", as(TENANT, """
+                SELECT cron.plan_jobs(now(), 'epoch');
+                SELECT run, (job).command FROM cron.claim_runs(now() + '1 day', 'epoch', '{}', 4);
+                SELECT cron.record_run(1, 7, 'succeeded', '1 row', now());
+                SELECT run - 1, (job).command FROM cron.claim_runs(now() + '2 days', 'epoch', '{}', 4);
+                SELECT * FROM cron.fail_lost_runs('{}', now()) LIMIT 16;
+                SELECT status FROM cron.job_run_details ORDER BY runid"""));
     }
 }

@@ -265,6 +265,23 @@ class JobTablesTest {
     }
 
     @Test
+    void givenARoleThatMakesCallsAmbiguous_whenJobsAreScheduledAndRun_thenNothingFails() throws IOException {
+        sql("DROP EXTENSION pg_cron; ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO bob; CREATE EXTENSION pg_cron");
+        assertEquals("", as("bob", """
+                DO $$ DECLARE f record; BEGIN
+                    FOR f IN SELECT pronamespace::regnamespace AS schema, proname, oidvectortypes(proargtypes) AS types FROM pg_proc
+                        WHERE pronamespace::regnamespace::text ~ '^cron' AND has_schema_privilege(pronamespace, 'CREATE')
+                            AND proname <> 'schedule' AND oidvectortypes(proargtypes) !~ 'caller'
+                    LOOP
+                        EXECUTE format('CREATE FUNCTION %s.%I(%s) RETURNS int RETURN 1 / 0',
+                            f.schema, f.proname, concat_ws(', ', nullif(f.types, ''), 'more int DEFAULT 0'));
+                    END LOOP;
+                END $$"""));
+        assertEquals("1", sql("SELECT cron.schedule('* * * * *', 'SELECT')"));
+        assertEquals("succeeded|1 row", runAll());
+    }
+
+    @Test
     void givenATableOfAnotherRole_whenItHasATriggerFunctionOfTheOwner_thenNoCodeOfThatRoleRunsAsTheOwner()
             throws IOException {
         sql("CREATE SEQUENCE only_for_owner; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA cron TO bob");
@@ -403,7 +420,7 @@ class JobTablesTest {
                 EXCEPTION WHEN insufficient_privilege THEN GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT; RAISE '%', hint; END $$""");
         assertTrue(refusal.contains("REASSIGN OWNED BY alice TO tenant"), refusal);
 
-        as("alice", "DROP TRIGGER spy ON cron.job_run_details; ALTER FUNCTION cron.plan_jobs RENAME TO other");
+        as("alice", "DROP TRIGGER spy ON cron.job_run_details; ALTER FUNCTION cron_internal.plan_jobs RENAME TO other");
         assertThrows(IOException.class, this::poll);
     }
 

@@ -80,9 +80,15 @@ CREATE FUNCTION cron_internal.plan_jobs(at timestamptz, since timestamptz) RETUR
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     most constant int := 500;
+    -- One schedule can take many milliseconds, and any role can add many. They must not take a poll past its time limit.
+    step_limit constant interval := '2 seconds';
+    deadline timestamptz;
+    has_more boolean := false;
+    changed cron.job;
     planned int;
     replanned int;
-    unusable bigint[];
+    usable bigint[] := '{}';
+    unusable bigint[] := '{}';
     renamed bigint[];
 BEGIN
     PERFORM cron_internal.enable_triggers_always();
@@ -96,8 +102,17 @@ BEGIN
         WHERE jobid = p.jobid AND start_time > at)
     WHERE planned_at IS NULL;
     -- A restore without triggers can bring jobs that cannot run here. They get no plan, even if they stay active.
-    unusable := ARRAY(SELECT jobid FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
-                      WHERE CASE WHEN active AND p.schedule IS DISTINCT FROM j.schedule THEN NOT cron_internal.can_run(j) END);
+    deadline := clock_timestamp() + step_limit;
+    FOR changed IN SELECT j.* FROM cron.job j LEFT JOIN cron.job_plan p USING (jobid)
+                   WHERE active AND p.schedule IS DISTINCT FROM j.schedule LOOP
+        has_more := cardinality(usable) = most OR clock_timestamp() > deadline AND usable <> '{}';
+        EXIT WHEN has_more;
+        IF cron_internal.can_run(changed) THEN
+            usable := usable || changed.jobid;
+        ELSE
+            unusable := unusable || changed.jobid;
+        END IF;
+    END LOOP;
     IF unusable <> '{}' THEN
         IF cron_internal.try_write(format('UPDATE cron.job SET active = false WHERE jobid = ANY (%L::bigint[])', unusable)) THEN
             unusable := ARRAY(SELECT jobid FROM cron.job WHERE jobid = ANY (unusable) AND active);
@@ -105,12 +120,15 @@ BEGIN
     END IF;
     DELETE FROM cron.job_plan p WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = p.jobid) OR jobid = ANY (unusable);
     DELETE FROM cron.job_change c WHERE NOT EXISTS (SELECT FROM cron.job WHERE jobid = c.jobid);
+    deadline := clock_timestamp() + step_limit;
     -- The platform notices a corrected clock at the next full minute, so the times since the last one are still due.
     -- If the clock is behind now, the time of the old plan in "ran" prevents a late run after its correction.
     UPDATE cron.job_plan SET planned_at = at,
-        next_at = least(next_at, cron_internal.next_time(schedule, CASE WHEN is_interval THEN at ELSE at - interval '70 seconds' END, time_zone)),
+        next_at = least(next_at,
+            cron_internal.next_time(schedule, CASE WHEN is_interval THEN at ELSE at - interval '70 seconds' END, time_zone)),
         ran = CASE WHEN isempty(ran) AND planned_at < next_at THEN multirange(tstzrange(planned_at, planned_at, '[]')) ELSE ran END
-    WHERE jobid IN (SELECT jobid FROM cron.job_plan WHERE planned_at > at + interval '10 seconds' LIMIT most);
+    WHERE jobid IN (SELECT jobid FROM cron.job_plan WHERE planned_at > at + interval '10 seconds' LIMIT most)
+        AND clock_timestamp() < deadline;
     GET DIAGNOSTICS replanned = ROW_COUNT;
     INSERT INTO cron.job_plan
     SELECT jobid, wanted, cron_internal.time_zone(),
@@ -122,18 +140,19 @@ BEGIN
             LATERAL (SELECT CASE WHEN j.active THEN j.schedule END) w (wanted),
             LATERAL (SELECT (p.schedule, p.time_zone) IS NOT DISTINCT FROM (wanted, cron_internal.time_zone())) u (unchanged)
         WHERE (j.active OR j.database = current_database() OR p.jobid IS NOT NULL) AND (NOT unchanged OR p.next_at < since)
-            AND jobid <> ALL (unusable)
+            AND (wanted IS NULL OR p.schedule = wanted OR jobid = ANY (usable)) AND clock_timestamp() < deadline
         LIMIT most) outdated
     ON CONFLICT (jobid) DO UPDATE SET schedule = excluded.schedule, time_zone = excluded.time_zone,
         next_at = excluded.next_at, is_interval = excluded.is_interval, planned_at = at;
     GET DIAGNOSTICS planned = ROW_COUNT;
+    has_more := has_more OR most IN (planned, replanned) OR clock_timestamp() >= deadline;
     renamed := ARRAY(SELECT jobid FROM cron.job j JOIN cron.job_plan USING (jobid) WHERE database <> current_database()
                      LIMIT most FOR UPDATE OF j SKIP LOCKED);
     IF renamed <> '{}' THEN
         PERFORM cron_internal.try_write(
             format('UPDATE cron.job SET database = current_database() WHERE jobid = ANY (%L::bigint[])', renamed));
     END IF;
-    RETURN most IN (planned, replanned) OR cron_internal.is_out_of_time();
+    RETURN has_more OR cron_internal.is_out_of_time();
 END $$;
 
 -- Leaves a row that a user has locked, or for which the poll has no time. The agent sees that, and calls again later.
@@ -192,7 +211,8 @@ BEGIN
         EXIT WHEN cron_internal.is_out_of_time();
         last_run := (SELECT max(upper(r)) FROM unnest(due.ran) r WHERE lower(r) <= at);
         IF due.next_at <= last_run THEN
-            UPDATE cron.job_plan SET next_at = cron_internal.next_time(schedule, last_run, time_zone), planned_at = at WHERE jobid = due.jobid;
+            UPDATE cron.job_plan SET next_at = cron_internal.next_time(schedule, last_run, time_zone), planned_at = at
+            WHERE jobid = due.jobid;
             CONTINUE;
         END IF;
         -- Consecutive due times share a range. Beyond the limit, the shortest gaps count as times that have run.

@@ -471,6 +471,22 @@ class JobTablesTest {
     }
 
     @Test
+    void givenARoleWithManySlowSchedules_whenPolled_thenOnePollReadsOnlySomeAndOtherJobsRun() throws IOException {
+        sql("SELECT cron.schedule('* * * * *', 'SELECT')");
+        poll();
+        assertEquals("", sql("""
+                ALTER TABLE cron.job DISABLE TRIGGER USER;
+                INSERT INTO cron.job (schedule, command, username)
+                SELECT repeat('*,', 490) || '0 0 1 1 *', '', 'bob' FROM generate_series(1, 5000)"""));
+
+        now = at("00:01:00");
+        JobTables.State state = poll();
+
+        assertEquals("job 1", state.claimed().getFirst().label());
+        assertEquals(Optional.of(now), state.next());
+    }
+
+    @Test
     void givenAChangeThatIsPolledLate_whenItsTimeHasPassedMeanwhile_thenItRuns() throws IOException {
         sql("ALTER DATABASE " + database + " SET standard_conforming_strings = off");
         sql("SELECT cron.schedule('0 3 * * *', 'SELECT'); UPDATE cron.job_change SET changed_at = '" + now + "'");

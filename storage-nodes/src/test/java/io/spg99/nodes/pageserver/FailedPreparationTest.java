@@ -53,8 +53,11 @@ class FailedPreparationTest {
     }
 
     private static String refusal(String script, Duration limit) throws IOException {
+        return refusal(new Preparation(Optional.empty(), false, Optional.of(script)), limit);
+    }
+
+    private static String refusal(Preparation steps, Duration limit) throws IOException {
         TimelineBase source = timelines.images.newBase(TestTimelines.newId());
-        Preparation steps = new Preparation(Optional.empty(), false, Optional.of(script));
         SealRequest request = new SealRequest(
                 TestTimelines.newId(),
                 timelines.images.key(),
@@ -99,6 +102,42 @@ class FailedPreparationTest {
 
         assertTrue(reason.contains(cause), reason);
         assertFalse(reason.contains("hidden"), reason);
+    }
+
+    /** The second script reports what the cleanup after the first one has left. */
+    @Test
+    void givenAForeignKeyToTheRunsOfJobs_thenTheyKeepTheirRowsAndLoseTheirTexts() throws IOException {
+        String first = """
+                CREATE EXTENSION pg_cron;
+                INSERT INTO cron.job_run_details (command, return_message, status) VALUES ('hidden', 'hidden', 'failed');
+                CREATE TABLE alert AS SELECT 1::bigint AS run, pg_relation_filenode('cron.job_run_details') AS file;
+                ALTER TABLE alert ADD FOREIGN KEY (run) REFERENCES cron.job_run_details;
+                CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END';
+                CREATE TRIGGER keep BEFORE UPDATE ON cron.job_run_details FOR EACH ROW EXECUTE FUNCTION keep();
+                ALTER TABLE cron.job_run_details ADD CHECK (command IS NOT NULL OR current_user = 'tnt_test')""";
+        String second = """
+                DO $$ BEGIN
+                    ASSERT (SELECT (status, command, return_message)::text FROM cron.job_run_details, alert) = '(failed,,)';
+                    ASSERT (SELECT file FROM alert) <> pg_relation_filenode('cron.job_run_details');
+                    ASSERT NOT EXISTS (SELECT FROM pg_trigger WHERE tgenabled = 'D');
+                    RAISE 'all is right';
+                END $$""";
+
+        String reason = refusal(new Preparation(Optional.of(first), false, Optional.of(second)), Duration.ofMinutes(5));
+
+        assertTrue(reason.contains("all is right"), reason);
+    }
+
+    @Test
+    void givenAForeignKeyToTheRunsOfJobs_whenOnlyTheSchemaIsCopied_thenBothTablesAreEmpty() throws IOException {
+        String first = """
+                CREATE EXTENSION pg_cron; INSERT INTO cron.job_run_details DEFAULT VALUES;
+                CREATE TABLE alert (run bigint REFERENCES cron.job_run_details); INSERT INTO alert VALUES (1)""";
+        String second = "DO $$ BEGIN ASSERT NOT EXISTS (TABLE cron.job_run_details); RAISE 'all is right'; END $$";
+
+        String reason = refusal(new Preparation(Optional.of(first), true, Optional.of(second)), Duration.ofMinutes(5));
+
+        assertTrue(reason.contains("all is right"), reason);
     }
 
     @Test

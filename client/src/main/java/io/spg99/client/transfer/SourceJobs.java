@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 
 /**
  * The jobs of a source that has pg_cron. The dump carries them, but each names a database and a role, and both can have
@@ -47,9 +46,6 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
 
     private static final String INACTIVE =
             "SELECT coalesce(jobname, 'job ' || jobid) FROM cron.job WHERE NOT active ORDER BY jobid";
-
-    /** The real pg_cron ignores whatever follows the fifth field. */
-    private static final Pattern UNSUPPORTED = Pattern.compile("(?is)@re(boot|start).*|(\\S+\\s+){5}.*");
 
     public SourceJobs {
         named = Set.copyOf(named);
@@ -95,11 +91,11 @@ public record SourceJobs(Optional<String> database, Set<String> named, boolean f
                 WARNING,
                 "job",
                 "Jobs with these schedules arrive inactive",
-                "Give them five fields or an interval in seconds with cron.alter_job.");
+                "Correct them with cron.alter_job, whose error says what is wrong.");
     }
 
     public static boolean isUnsupported(String schedule) {
-        return UNSUPPORTED.matcher(schedule.strip()).matches();
+        return !JobSchedules.isAccepted(schedule);
     }
 
     /** Does the same for a source that has the extension. */

@@ -15,8 +15,8 @@ import java.util.Set;
 /** Finds out, in a dump, whether it has pg_cron and which databases its jobs name. */
 final class FileJobs {
 
-    /** No name is longer. Of a command, no more than this is kept either. */
-    private static final int FIELD_BYTES = 256;
+    /** No name or valid schedule is longer. Of a command, no more than this is kept either. */
+    private static final int FIELD_BYTES = 2048;
 
     private static final int MOST_NAMES = 100;
 
@@ -56,10 +56,13 @@ final class FileJobs {
                 if (!value("active").equals("f") && !value("database").isEmpty() && named.size() < MOST_NAMES) {
                     named.add(value("database"));
                 }
+                // COPY writes tabs and line ends as escapes.
+                String schedule = value("schedule").replaceAll("\\\\[tnrfv]", " ");
                 if (!value("active").equals("f")
-                        && SourceJobs.isUnsupported(value("schedule"))
+                        && columns.contains("schedule")
+                        && SourceJobs.isUnsupported(schedule)
                         && unsupportedSchedules.size() < MOST_NAMES) {
-                    unsupportedSchedules.add(value("schedule"));
+                    unsupportedSchedules.add(schedule);
                 }
                 row.clear();
             }

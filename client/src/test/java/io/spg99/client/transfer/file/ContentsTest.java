@@ -155,6 +155,21 @@ class ContentsTest {
     }
 
     @Test
+    void theSchedulesOfActiveJobsThatCannotRunHereAreNamed() throws IOException {
+        String findings = findings("""
+                CREATE EXTENSION IF NOT EXISTS pg_cron WITH SCHEMA pg_catalog;
+                COPY cron.job (jobid, schedule, active) FROM stdin;
+                1\t0 3 * * 5L\tt
+                2\t0\\t3 * * *\\n\tt
+                3\t%s0 3 * * *\tt
+                4\t@reboot\tf
+                \\.
+                """.formatted("1,".repeat(200)), ALL);
+
+        assertTrue(findings.contains("schedules arrive inactive: 0 3 * * 5L."), findings);
+    }
+
+    @Test
     void excludedSchemasAndExtensionsBlockNothing() throws IOException {
         String findings = findings("""
                 CREATE EXTENSION IF NOT EXISTS pg_cron WITH SCHEMA pg_catalog;

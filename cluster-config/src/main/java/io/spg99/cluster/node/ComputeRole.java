@@ -64,7 +64,7 @@ import org.slf4j.LoggerFactory;
 /** Runs Database actors and their PostgreSQL servers on this node. */
 final class ComputeRole {
 
-    /** How long the jobs of a new writer wait for listeners. */
+    /** How long the jobs and subscriptions of a new writer wait for listeners. */
     private static final Duration LISTENERS_LIMIT = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(Node.class);

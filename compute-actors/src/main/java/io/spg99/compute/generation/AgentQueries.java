@@ -163,9 +163,15 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
      * session, so that a database without subscriptions needs no further one at its wake.
      *
      * @param repair whether to first restore the access of an owner role that has locked itself out
+     * @param mayRunWorkers whether the workers may start already
      */
     StepResult.LoginsRead readLogins(
-            GenerationSpec spec, WriterAddress writer, ServerRoles roles, LoginReader.Position from, boolean repair)
+            GenerationSpec spec,
+            WriterAddress writer,
+            ServerRoles roles,
+            LoginReader.Position from,
+            boolean repair,
+            boolean mayRunWorkers)
             throws IOException, SQLException {
         Path socket = socket(writer);
         try (Connection connection = AgentSession.open(socket)) {
@@ -178,7 +184,7 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
             LoginReader.Batch batch =
                     LoginReader.read(connection, run.pgdata(spec), from, () -> roles.syncChanges(connection, socket));
             return new StepResult.LoginsRead(
-                    batch, Subscriptions.runIfEnabled(connection), Subscriptions.attached(connection));
+                    batch, Subscriptions.runIfEnabled(connection, mayRunWorkers), Subscriptions.attached(connection));
         }
     }
 

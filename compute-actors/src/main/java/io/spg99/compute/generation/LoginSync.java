@@ -13,7 +13,8 @@ import java.util.Optional;
  * Keeps the catalog's copy of a server's logins equal to {@code pg_authid}. A generation first sends all logins, page
  * by page, and from then on the roles that sessions have changed. One batch is under way at a time, so the catalog
  * never gets an older state after a newer one. Each batch also says whether a subscription is enabled, and a session
- * that changes a subscription asks for a batch.
+ * that changes a subscription asks for a batch. The workers of subscriptions start only after the first answer, which the
+ * owner holds back until its listeners listen on this server.
  *
  * <pre>
  * state      event                         next       action
@@ -55,6 +56,9 @@ final class LoginSync {
     /** Whether a batch that was given up has reached the catalog after all, perhaps after a newer one. */
     private boolean savedLate;
 
+    /** Whether a batch has been answered or given up. */
+    private boolean mayRunWorkers;
+
     private Duration pause = FIRST_PAUSE;
 
     LoginSync(GenerationContext context, GenerationServer server) {
@@ -82,6 +86,7 @@ final class LoginSync {
 
     /** A pause has ended, or the time for the owner's answer has. */
     void onTimer() {
+        mayRunWorkers |= sent.isPresent();
         sent = Optional.empty();
         sync();
     }
@@ -94,6 +99,8 @@ final class LoginSync {
             readIfIdle();
             return;
         }
+        // The next read starts the workers.
+        changed |= subscribed && !mayRunWorkers;
         sent = Optional.of(batch);
         batches++;
         context.owner()
@@ -103,6 +110,7 @@ final class LoginSync {
     }
 
     void onSaved(GenerationCommand.LoginsSaved answer) {
+        mayRunWorkers = true;
         if (sent.isEmpty() || answer.batch() != batches) {
             savedLate |= answer.saved();
             sync();
@@ -121,6 +129,7 @@ final class LoginSync {
 
     /** Such an owner takes any batch for all logins. The position stays, so it only ever gets the first page. */
     void onSavedByPreviousRelease() {
+        mayRunWorkers = true;
         if (sent.isPresent()) {
             releaseSessions(takeSent());
         }
@@ -179,8 +188,10 @@ final class LoginSync {
         Position from = position;
         boolean repair = repairWanted;
         repairWanted = false;
+        boolean workers = mayRunWorkers;
         WriterAddress address = server.address();
         ServerRoles roles = server.roles();
-        context.steps().start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, roles, from, repair));
+        context.steps()
+                .start(Step.READ_LOGINS, () -> node.queries().readLogins(spec, address, roles, from, repair, workers));
     }
 }

@@ -20,11 +20,11 @@ final class Subscriptions {
                 "SELECT subname FROM pg_subscription WHERE subconninfo <> '' ORDER BY 1 LIMIT " + MOST_NAMED);
     }
 
-    /** Returns whether a subscription is enabled, and then makes sure that the server runs its workers. Blocks. */
-    static boolean runIfEnabled(Connection connection) throws SQLException {
+    /** Returns whether a subscription is enabled, and then lets the server run its workers if that is allowed. Blocks. */
+    static boolean runIfEnabled(Connection connection, boolean allowed) throws SQLException {
         boolean enabled = !Statements.column(connection, "SELECT 1 FROM pg_subscription WHERE subenabled")
                 .isEmpty();
-        if (enabled) {
+        if (enabled && allowed) {
             Statements.execute(connection, "SET spg99.start_launcher = on");
         }
         return enabled;

@@ -1,6 +1,7 @@
 package io.spg99.compute.generation;
 
 import static io.spg99.compute.testing.TestClients.run;
+import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -12,11 +13,15 @@ import io.spg99.compute.generation.GenerationEvent.Logins;
 import io.spg99.compute.role.RoleCatalog;
 import io.spg99.compute.role.SharedRoles;
 import io.spg99.compute.role.Sharing;
+import io.spg99.compute.source.SourcePolicy;
 import io.spg99.compute.testing.TestClients;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.agent.RoleLogin;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.testing.rules.Slow;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -34,7 +39,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
 import java.util.function.Function;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.serialization.SerializationExtension;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +69,7 @@ class LoginSyncTest {
     private TestDatabase.Run generation;
     private Connection owner;
     private Connection agent;
+    private Path socket;
 
     LoginSyncTest() throws Exception {}
 
@@ -135,6 +143,39 @@ class LoginSyncTest {
         assertLoginsAfter("ROLLBACK PREPARED 'b'", "a c");
         assertLoginsAfter("COMMIT PREPARED 'no role'", "a c");
         assertEquals(List.of(), batches);
+    }
+
+    @Test
+    void givenAnEnabledSubscription_whenAWriterStarts_thenItsWorkersWaitForTheFirstAnswer() throws Exception {
+        String launchers = "SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'logical replication launcher'";
+        try (ServerSocket source = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            generation.node.allowSources(new SourcePolicy(source.getLocalSocketAddress()::equals, any -> false));
+            execute(
+                    "CREATE SUBSCRIPTION s CONNECTION 'host=127.0.0.1 port=%d password=x' PUBLICATION p WITH (connect = false)"
+                            .formatted(source.getLocalPort()));
+            execute("ALTER SUBSCRIPTION s ENABLE");
+            source.setSoTimeout((int) HANG.toMillis());
+            source.accept().close();
+            stop();
+        }
+        start(3);
+
+        Logins first = (Logins) generation
+                .owner
+                .fishForMessage(
+                        HANG,
+                        event -> event instanceof Logins
+                                ? FishingOutcomes.complete()
+                                : FishingOutcomes.continueAndIgnore())
+                .getLast();
+        assertTrue(first.subscribed());
+        // A process that was started before this connection would be listed.
+        try (Connection later = AgentSession.open(socket)) {
+            assertEquals("0", TestClients.ask(later, launchers));
+        }
+
+        generation.actor.tell(first.answer(false));
+        Awaitility.await().until(() -> TestClients.ask(agent, launchers).equals("1"));
     }
 
     @Test
@@ -277,7 +318,8 @@ class LoginSyncTest {
         generation = database.start(number, node);
         var writer = generation.configured().writer();
         owner = database.connect(writer);
-        agent = AgentSession.open(writer.socket().orElseThrow());
+        socket = writer.socket().orElseThrow();
+        agent = AgentSession.open(socket);
         return writer;
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.generation.GenerationCommand;
 import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.compute.generation.GenerationSpec;
+import io.spg99.compute.generation.LoginScope;
 import io.spg99.compute.generation.StartQueue;
 import io.spg99.compute.job.JobObstacle;
 import io.spg99.compute.job.JobReport;
@@ -254,6 +255,17 @@ class JobSchedulerTest {
         assertWriterHearsNothing();
         listening.complete(true);
         expectOrder();
+    }
+
+    @Test
+    void givenASubscription_whenANewWriterReportsIt_thenTheAnswerWaitsUntilListenersListenAgain() {
+        CompletableFuture<Boolean> listening = new CompletableFuture<>();
+        world.listeners.set(listening);
+        world.wake(2);
+        world.report(new GenerationEvent.Logins(2, List.of(), LoginScope.ALL, 1, true));
+        assertWriterHearsNothing();
+        listening.complete(true);
+        world.generation.expectMessage(new GenerationCommand.LoginsSaved(1, true));
     }
 
     @Test

@@ -133,12 +133,23 @@ public record ComputeEventHandler(
         CompletionStage<Done> subscribed = database.lifecycle() == Lifecycle.STOPPING
                 ? CompletableFuture.completedStage(Done.getInstance())
                 : demand.onSubscribed(logins.subscribed());
-        Outcome.attempt(() -> actor.services()
+        CompletionStage<Boolean> saved = Outcome.attempt(() -> actor.services()
                         .catalog()
                         .logins(database.spec().databaseId(), logins.scope(), logins.logins()))
-                .thenCompose(saved -> subscribed)
-                .whenComplete(
-                        (done, failure) -> sender.ifPresent(writer -> writer.tell(logins.answer(failure == null))));
+                .thenCompose(written -> subscribed)
+                .handle((done, failure) -> failure == null);
+        awaitListeners(logins)
+                .handle((done, failure) -> Done.getInstance())
+                .thenCompose(listening -> saved)
+                .thenAccept(isSaved -> sender.ifPresent(writer -> writer.tell(logins.answer(isSaved))));
+    }
+
+    /** The first answer starts the workers of subscriptions, whose triggers can send notifications. */
+    private CompletionStage<?> awaitListeners(GenerationEvent.Logins logins) {
+        return logins.subscribed() && logins.batch() == 1
+                ? Outcome.attempt(
+                        () -> actor.services().scheduler().awaitListeners().apply(actor.id()))
+                : CompletableFuture.completedStage(Done.getInstance());
     }
 
     private Step.Go onWriterEnded(Existing database, GenerationEvent.Ended ended) {

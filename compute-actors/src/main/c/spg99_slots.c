@@ -5,13 +5,14 @@
  * This file admits consumers, which are the connections with replication=database. The other parts are in the
  * directory spg99_slots:
  *
- *    plugin.c     wraps the output plugins, so that decoding stops at the quorum position
- *    commands.c   checks the commands of the replication protocol
- *    functions.c  checks the SQL functions that change slots
- *    view.c       shows the platform's slots as active
- *    checks.c     the refusals that commands and functions share
- *    waits.c      lets a session wait for the quorum and for the agent
- *    agent.c      the SQL functions with which the agent stores and restores slots
+ *    plugin.c      wraps the output plugins, so that decoding stops at the quorum position
+ *    commands.c    checks the commands of the replication protocol
+ *    functions.c   checks the SQL functions that change slots
+ *    view.c        shows the platform's slots as active
+ *    job_tables.c  keeps two tables of pg_cron out of publications
+ *    checks.c      the refusals that commands and functions share
+ *    waits.c       lets a session wait for the quorum and for the agent
+ *    agent.c       the SQL functions with which the agent stores and restores slots
  */
 #include <sys/mman.h>
 
@@ -76,6 +77,7 @@ _PG_init(void)
     check_functions();
     allow_plugins();
     show_platform_slots_as_active();
+    hide_private_job_tables();
     next_authentication = ClientAuthentication_hook;
     ClientAuthentication_hook = slots_authentication;
 }

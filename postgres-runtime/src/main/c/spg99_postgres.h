@@ -1647,6 +1647,8 @@ extern void ReplicationSlotsComputeRequiredLSN(void);
 
 typedef struct OutputPluginOptions OutputPluginOptions;
 typedef struct ReorderBufferTXN ReorderBufferTXN;
+typedef struct ReorderBufferChange ReorderBufferChange;
+typedef struct RelationData *Relation;
 
 typedef struct
 {
@@ -1655,6 +1657,10 @@ typedef struct
     MORE_FIELDS
 } LogicalDecodingContext;
 
+typedef void (*LogicalDecodeChangeCB)(LogicalDecodingContext *context, ReorderBufferTXN *transaction, Relation table,
+                                      ReorderBufferChange *change);
+typedef void (*LogicalDecodeTruncateCB)(LogicalDecodingContext *context, ReorderBufferTXN *transaction, int count,
+                                        Relation *tables, ReorderBufferChange *change);
 typedef void (*LogicalDecodeMessageCB)(LogicalDecodingContext *context, ReorderBufferTXN *transaction,
                                        XLogRecPtr position, bool transactional, const char *prefix, size_t size,
                                        const char *content);
@@ -1662,11 +1668,15 @@ typedef void (*LogicalDecodeMessageCB)(LogicalDecodingContext *context, ReorderB
 typedef struct
 {
     void (*startup_cb)(LogicalDecodingContext *context, OutputPluginOptions *options, bool creates_slot);
-    char skipped_1[32];
+    char skipped_1[8];
+    LogicalDecodeChangeCB change_cb;
+    LogicalDecodeTruncateCB truncate_cb;
+    char skipped_2[8];
     LogicalDecodeMessageCB message_cb;
-    char skipped_2[104];
+    char skipped_3[96];
+    LogicalDecodeChangeCB stream_change_cb;
     LogicalDecodeMessageCB stream_message_cb;
-    char skipped_3[8];
+    LogicalDecodeTruncateCB stream_truncate_cb;
 } OutputPluginCallbacks;
 
 typedef void (*LogicalOutputPluginInit)(OutputPluginCallbacks *callbacks);
@@ -1801,6 +1811,7 @@ extern void LockSharedObject(Oid catalog, Oid object, uint16_t part, LOCKMODE mo
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL_NAME 4222
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME_BOOL 4223
 #define F_PG_COPY_LOGICAL_REPLICATION_SLOT_NAME_NAME 4224
+#define F_PG_GET_PUBLICATION_TABLES 6119
 #define F_PG_DATABASE_COLLATION_ACTUAL_VERSION 6249
 
 extern bool TransactionIdPrecedes(TransactionId earlier, TransactionId later);
@@ -1886,7 +1897,7 @@ typedef struct RelationData
 } RelationData;
 
 typedef struct HeapTupleData *HeapTuple;
-typedef struct RelationData *Relation;
+typedef struct HeapTupleHeaderData *HeapTupleHeader;
 
 extern Relation relation_open(Oid relation, LOCKMODE mode);
 extern void relation_close(Relation relation, LOCKMODE mode);
@@ -1901,6 +1912,7 @@ extern HeapTuple heap_modify_tuple_by_cols(HeapTuple tuple, TupleDesc descriptor
                                            const Datum *values, const bool *nulls);
 extern void CatalogTupleUpdate(Relation catalog, ItemPointerData *old, HeapTuple tuple);
 extern void heap_deform_tuple(HeapTuple tuple, TupleDesc descriptor, Datum *values, bool *nulls);
+extern Datum GetAttributeByNum(HeapTupleHeader row, int16_t column, bool *is_null);
 
 /*** executor/tuptable.h, funcapi.h, nodes/execnodes.h, utils/tuplestore.h ***/
 
@@ -2069,6 +2081,7 @@ typedef struct
 typedef void (*object_access_hook_type)(ObjectAccessType access, Oid catalog, Oid object, int part, void *argument);
 
 extern object_access_hook_type object_access_hook;
+extern Oid getExtensionOfObject(Oid catalog, Oid object);
 extern void changeDependencyOnOwner(Oid catalog, Oid object, Oid owner);
 extern void GetTempNamespaceState(Oid *schema, Oid *toast_schema);
 extern Oid RangeVarGetCreationNamespace(const RangeVar *relation);

@@ -93,6 +93,51 @@ stream_message(LogicalDecodingContext *context, ReorderBufferTXN *transaction, X
         plugin.stream_message_cb(context, transaction, position, transactional, prefix, size, content);
 }
 
+static void
+row_change(LogicalDecodingContext *context, ReorderBufferTXN *transaction, Relation table, ReorderBufferChange *change)
+{
+    if (!is_private_job_table(table->rd_id))
+        plugin.change_cb(context, transaction, table, change);
+}
+
+static void
+stream_row_change(LogicalDecodingContext *context, ReorderBufferTXN *transaction, Relation table,
+                  ReorderBufferChange *change)
+{
+    if (!is_private_job_table(table->rd_id))
+        plugin.stream_change_cb(context, transaction, table, change);
+}
+
+/* PostgreSQL closes the tables of its array afterwards, so the plugin gets a copy. */
+static void
+pass_truncation(LogicalDecodeTruncateCB callback, LogicalDecodingContext *context, ReorderBufferTXN *transaction,
+                int count, Relation *tables, ReorderBufferChange *change)
+{
+    Relation *shown = palloc(count * sizeof(Relation));
+    int shown_count = 0;
+
+    for (int i = 0; i < count; i++)
+        if (!is_private_job_table(tables[i]->rd_id))
+            shown[shown_count++] = tables[i];
+    if (shown_count > 0)
+        callback(context, transaction, shown_count, shown, change);
+    pfree(shown);
+}
+
+static void
+truncation(LogicalDecodingContext *context, ReorderBufferTXN *transaction, int count, Relation *tables,
+           ReorderBufferChange *change)
+{
+    pass_truncation(plugin.truncate_cb, context, transaction, count, tables, change);
+}
+
+static void
+stream_truncation(LogicalDecodingContext *context, ReorderBufferTXN *transaction, int count, Relation *tables,
+                  ReorderBufferChange *change)
+{
+    pass_truncation(plugin.stream_truncate_cb, context, transaction, count, tables, change);
+}
+
 void
 _PG_output_plugin_init(OutputPluginCallbacks *callbacks)
 {
@@ -103,7 +148,14 @@ _PG_output_plugin_init(OutputPluginCallbacks *callbacks)
     plugin = *callbacks;
     callbacks->startup_cb = start;
     callbacks->message_cb = message;
+    callbacks->change_cb = row_change;
+    if (plugin.truncate_cb != NULL)
+        callbacks->truncate_cb = truncation;
     /* With any such callback, PostgreSQL would stream large transactions, which wal2json cannot do. */
     if (plugin.stream_message_cb != NULL)
         callbacks->stream_message_cb = stream_message;
+    if (plugin.stream_change_cb != NULL)
+        callbacks->stream_change_cb = stream_row_change;
+    if (plugin.stream_truncate_cb != NULL)
+        callbacks->stream_truncate_cb = stream_truncation;
 }

@@ -68,6 +68,13 @@ bool is_streaming(void);
 
 void check_functions(void);
 
+/*** job_tables.c ***/
+
+/* Whether consumers must get no change of this table. */
+bool is_private_job_table(Oid table);
+
+void hide_private_job_tables(void);
+
 /*** view.c ***/
 
 void show_platform_slots_as_active(void);

@@ -3,6 +3,7 @@ package io.spg99.compute.generation;
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.typesafe.config.ConfigFactory;
@@ -15,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -47,7 +49,9 @@ class SlotRightsTest {
 
     @AfterEach
     void stop() throws InterruptedException {
-        generation.stop();
+        generation.actor.tell(GenerationCommand.Stop.INSTANCE);
+        generation.await(GenerationEvent.Ended.class);
+        generation.advance();
     }
 
     @AfterAll
@@ -140,6 +144,35 @@ class SlotRightsTest {
         }
     }
 
+    /** A subscriber needs each table that is listed, and each one that a change names. */
+    @Test
+    void givenAPublicationOfAllTables_thenConsumersGetOnlyThoseTablesThatTheRealPgCronHas() throws Exception {
+        String listed = "SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_publication_tables";
+        String sent = """
+                SELECT string_agg(DISTINCT (regexp_match(encode(data, 'escape'), 'job[a-z_]*'))[1], ' ')
+                FROM pg_logical_slot_get_binary_changes('s', NULL, NULL, 'proto_version', '2',
+                    'publication_names', 'everything', 'streaming', 'on')""";
+        try (Connection owner = database.connect(writer)) {
+            run(owner, "CREATE PUBLICATION everything FOR ALL TABLES");
+            run(owner, "SELECT pg_create_logical_replication_slot('s', 'pgoutput')");
+            run(owner, "CREATE SCHEMA cron; CREATE TABLE cron.job_plan AS SELECT 1");
+            assertEquals("job_plan", ask(owner, listed), "this table is the user's own");
+            assertEquals("job_plan", ask(owner, sent));
+            run(owner, "DROP SCHEMA cron CASCADE");
+            // The first parameter keeps commits from waiting for the catalog. The second one streams a large
+            // transaction.
+            run(owner, "SET spg99.job_scheduler = on; SET logical_decoding_work_mem = '64kB'");
+            createCron(owner);
+
+            for (int jobs : List.of(1, 500)) {
+                run(owner, "SELECT cron.schedule('1 second', 'SELECT') FROM generate_series(1, " + jobs + ")");
+                run(owner, "SELECT cron.plan_jobs(now(), now()); TRUNCATE cron.job_change, cron.job_run_details");
+                assertEquals("job job_run_details", ask(owner, sent));
+            }
+            assertEquals("job job_run_details", ask(owner, listed));
+        }
+    }
+
     @Test
     void givenSixteenConsumersAndSlots_thenTheNextIsRefused() throws Exception {
         List<Connection> consumers = new ArrayList<>();
@@ -193,6 +226,18 @@ class SlotRightsTest {
                             .equals("0"));
             assertEquals("spg99_keeper spg99_quorum", ask(owner, SLOTS));
         }
+    }
+
+    /** The statement waits until the catalog knows of the extension. */
+    private void createCron(Connection owner) throws Exception {
+        FutureTask<String> statement = new FutureTask<>(() -> {
+            run(owner, "CREATE EXTENSION pg_cron");
+            return "";
+        });
+        Thread.startVirtualThread(statement);
+        GenerationEvent.Jobs report = assertInstanceOf(GenerationEvent.Jobs.class, TestDatabase.next(generation.owner));
+        generation.actor.tell(new GenerationCommand.JobsSaved(report.number(), true));
+        statement.get();
     }
 
     private Connection consumer(String role) throws SQLException {

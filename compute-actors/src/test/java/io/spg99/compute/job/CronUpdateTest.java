@@ -73,6 +73,22 @@ class CronUpdateTest {
         assertEquals("1|tenant\n2|backup", as(TENANT, "SELECT jobid, username FROM cron.job ORDER BY 1"));
     }
 
+    /** PostgreSQL evaluates an immutable call whenever it loads an expression. */
+    @Test
+    void noCodeOfTheOwnerRunsInTheSuperusersSession() throws IOException {
+        assertEquals("", as(TENANT, """
+                CREATE FUNCTION own(n bigint) RETURNS bigint IMMUTABLE LANGUAGE plpgsql
+                    AS $$BEGIN ASSERT session_user = 'tenant'; RETURN n; END$$;
+                ALTER TABLE cron.job_plan RENAME TO old;
+                CREATE TABLE cron.job_plan (LIKE cron.old, more bigint GENERATED ALWAYS AS (own(1)) STORED, CHECK (own(1) > 0))
+                    PARTITION BY LIST ((jobid + own(1)));
+                CREATE TABLE part PARTITION OF cron.job_plan DEFAULT;
+                CREATE INDEX ON cron.job_plan ((jobid + own(1))) WHERE jobid > own(1);
+                INSERT INTO cron.job_plan VALUES (1, '', '', now(), false)"""));
+
+        assertEquals(Optional.empty(), CronExtension.update(server.socket, database));
+    }
+
     @Test
     void ifItFails_thenOnlyTheOwnerCanChangeJobs() throws IOException {
         as(TENANT, "CREATE SCHEMA cron_internal");

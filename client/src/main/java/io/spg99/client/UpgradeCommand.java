@@ -114,7 +114,7 @@ final class UpgradeCommand {
         if (call.output().isTable()) {
             report.items("obstacles")
                     .forEach(obstacle -> call.output().raw("Obstacle: " + Cells.message(obstacle.text()) + "\n"));
-            report.items("losses")
+            Stream.concat(report.items("losses").stream(), report.items("affected").stream())
                     .forEach(loss -> call.output()
                             .raw((call.has("--to") ? "In an upgrade: " : "In the move: ")
                                     + Cells.message(loss.text("message")) + "\n"));
@@ -128,10 +128,8 @@ final class UpgradeCommand {
     private static void upgrade(Call call, Json report) {
         DatabaseName name = call.database();
         String to = report.text(PostgresOptions.VERSION);
-        List<Json> expected = report.items("losses");
-        expected.stream().filter(Losses::onlyAffects).forEach(object -> call.say(object.text("message")));
-        String losses = expected.stream()
-                .filter(loss -> !Losses.onlyAffects(loss))
+        report.items("affected").forEach(object -> call.say(object.text("message")));
+        String losses = report.items("losses").stream()
                 .map(loss -> " " + loss.text("message"))
                 .collect(Collectors.joining());
         if (call.caller().terminal().isPresent() || !losses.isEmpty()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** {@code db upgrade}, without a terminal. */
@@ -96,19 +97,20 @@ class UpgradeCommandTest {
 
     @Test
     void anAffectedObjectNeedsNoConfirmation_andTheResultHasTheLossesOfTheRecord() throws IOException {
-        for (String kind : AFFECTED) {
-            FakePlatform.Outcome outcome =
-                    run("'from_version': 17, 'losses': [{'kind': '" + kind + "', 'message': 'an object'}]", "");
+        String report = "'from_version': 17, 'affected': [{'kind': 'published_table', 'message': 'a table'}]";
 
-            assertEquals(0, outcome.exitCode(), outcome.err());
-            assertTrue(outcome.err().matches("(?s)an object.*Upgraded.*an extension stays.*"), outcome.err());
-        }
+        FakePlatform.Outcome outcome = run(report, "");
+
+        assertEquals(0, outcome.exitCode(), outcome.err());
+        assertTrue(outcome.err().matches("(?s)a table.*Upgraded.*an extension stays.*"), outcome.err());
+        assertEquals("In an upgrade: a table\n", run(report, "--check").out());
     }
 
     @Test
     void theListOfOperationsTellsLostObjectsFromAffectedOnes() throws IOException {
         try (FakePlatform platform = new FakePlatform()) {
-            for (String kind : List.of("slot", "role", "unlogged_table", "stored_words", "extension")) {
+            for (String kind : Stream.concat(Stream.of("slot", "role", "unlogged_table"), AFFECTED.stream())
+                    .toList()) {
                 String list = "{\"items\": [{\"losses\": [{\"kind\": \"%s\", \"name\": \"x\"}]}]}".formatted(kind);
                 platform.answers.put("/v2/operations", new Api.Answer(200, list));
 

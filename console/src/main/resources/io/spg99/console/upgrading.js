@@ -12,13 +12,14 @@ export async function askToUpgrade(database, version) {
   const path = `${pathOf({ ...database, name: database.id })}/upgrade`;
   const names = { name: database.name, version };
   say(t('upgrade_checking', names));
-  /** @type {{obstacles: string[], losses: import('./types.js').Loss[], trial_id?: string}} */
+  /** @type {{obstacles: string[], losses: import('./types.js').Loss[], affected?: import('./types.js').Loss[], trial_id?: string}} */
   let report = await post(path, { postgres_version: version, check: true });
   while (report.trial_id) {
     say(t('upgrade_checking', names));
     report = await post(path, { postgres_version: version, check: true, trial_id: report.trial_id });
   }
-  const { obstacles, losses } = report;
+  const { obstacles } = report;
+  const losses = [...report.losses, ...(report.affected ?? [])];
   if (obstacles.length > 0) {
     ask({
       title: t('upgrade_blocked', names),

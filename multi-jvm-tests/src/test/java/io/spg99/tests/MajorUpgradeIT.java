@@ -121,7 +121,7 @@ class MajorUpgradeIT {
                     dev.api()
                             .post(DATABASES + "/shop/upgrade", "{\"postgres_version\": 18, \"check\": true}")
                             .body()
-                            .path("losses")
+                            .path("affected")
                             .findValuesAsText("name"));
 
             long mark = ledger.mark();
@@ -289,7 +289,7 @@ class MajorUpgradeIT {
         sql("shop", "DROP VIEW watch; ALTER TABLE pause RENAME seconds TO minutes");
         JsonNode report = check();
         assertEquals("passed", report.path("trial").asText(), report::toString);
-        assertEquals(List.of("public.by_key"), report.path("losses").findValuesAsText("name"));
+        assertEquals(List.of("public.by_key"), report.path("affected").findValuesAsText("name"));
         String record =
                 "/v2/operations/" + requestUpgrade().body().path("operation_id").asText();
         String error = Awaitility.await("the failure")

@@ -14,6 +14,7 @@ import io.spg99.lifecycle.preflight.Action;
 import io.spg99.lifecycle.preflight.Fact;
 import io.spg99.lifecycle.preflight.Obstacle;
 import io.spg99.lifecycle.preflight.Preflight;
+import io.spg99.storage.agent.BuildEffect;
 import io.spg99.storage.agent.BuildEffects;
 import io.spg99.storage.agent.UpgradeObstacles;
 import io.spg99.storage.postgres.MissingBuildException;
@@ -54,14 +55,21 @@ record UpgradeCheck(OperationServices services, Found found, DatabaseView view, 
     }
 
     private UpgradeReport report(Optional<String> build, List<Fact> facts) {
+        List<Fact> others =
+                facts.stream().filter(fact -> !(fact instanceof Fact.Effect)).toList();
+        List<BuildEffect> effects = facts.stream()
+                .filter(Fact.Effect.class::isInstance)
+                .map(fact -> ((Fact.Effect) fact).effect())
+                .toList();
         return new UpgradeReport(
-                view.postgresVersion(),
-                to.number(),
-                build,
-                Preflight.obstacles(Action.UPGRADE, facts).stream()
-                        .map(Obstacle::message)
-                        .toList(),
-                Preflight.check(Action.UPGRADE, facts).losses());
+                        view.postgresVersion(),
+                        to.number(),
+                        build,
+                        Preflight.obstacles(Action.UPGRADE, facts).stream()
+                                .map(Obstacle::message)
+                                .toList(),
+                        Preflight.check(Action.UPGRADE, others).losses())
+                .affecting(effects);
     }
 
     /** The trial finds all other obstacles. The database is not woken, because its build may be gone. */

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
  *
  * @param postgresBuild the build that the database would run on; empty if the nodes have none
  * @param obstacles a step of the check that has failed is one too
+ * @param affected the objects that the change affects. An earlier client would ask for a confirmation if they were losses
  * @param trial {@code passed}, {@code failed} or {@code running}; empty if the check has made none
  * @param trialId present while the trial is running
  */
@@ -23,50 +24,54 @@ public record UpgradeReport(
         Optional<String> postgresBuild,
         List<String> obstacles,
         List<Loss> losses,
+        List<Loss> affected,
         Optional<String> trial,
         Optional<String> trialId) {
 
     public static final String TRIAL_ID = "trial_id";
 
-    /** The check has made no trial. */
+    /** The check has made no trial, and has found no affected object. */
     public UpgradeReport(
             int fromVersion,
             int postgresVersion,
             Optional<String> postgresBuild,
             List<String> obstacles,
             List<Loss> losses) {
-        this(fromVersion, postgresVersion, postgresBuild, obstacles, losses, Optional.empty(), Optional.empty());
-    }
-
-    UpgradeReport running(String id) {
-        return new UpgradeReport(
+        this(
                 fromVersion,
                 postgresVersion,
                 postgresBuild,
                 obstacles,
                 losses,
-                Optional.of("running"),
-                Optional.of(id));
-    }
-
-    UpgradeReport failed(String obstacle) {
-        return new UpgradeReport(
-                fromVersion,
-                postgresVersion,
-                postgresBuild,
-                List.of(obstacle),
-                losses,
-                Optional.of("failed"),
+                List.of(),
+                Optional.empty(),
                 Optional.empty());
     }
 
-    /** Adds the kinds of effects that only the trial has found. */
-    UpgradeReport passed(List<BuildEffect> effects) {
+    /** Adds the kinds of effects that the report lacks. */
+    UpgradeReport affecting(List<BuildEffect> effects) {
         Stream<Loss> more = effects.stream()
-                .filter(effect -> losses.stream().noneMatch(loss -> loss.kind().equals(effect.kind())))
+                .filter(effect ->
+                        affected.stream().noneMatch(known -> known.kind().equals(effect.kind())))
                 .map(effect -> new Loss(effect.kind(), effect.name(), effect.message()));
-        List<Loss> all = Stream.concat(losses.stream(), more).toList();
+        List<Loss> all = Stream.concat(affected.stream(), more).toList();
+        return new UpgradeReport(fromVersion, postgresVersion, postgresBuild, obstacles, losses, all, trial, trialId);
+    }
+
+    UpgradeReport running(String id) {
+        return tried("running", obstacles, Optional.of(id));
+    }
+
+    UpgradeReport failed(String obstacle) {
+        return tried("failed", List.of(obstacle), Optional.empty());
+    }
+
+    UpgradeReport passed(List<BuildEffect> effects) {
+        return affecting(effects).tried("passed", obstacles, Optional.empty());
+    }
+
+    private UpgradeReport tried(String state, List<String> found, Optional<String> id) {
         return new UpgradeReport(
-                fromVersion, postgresVersion, postgresBuild, obstacles, all, Optional.of("passed"), Optional.empty());
+                fromVersion, postgresVersion, postgresBuild, found, losses, affected, Optional.of(state), id);
     }
 }

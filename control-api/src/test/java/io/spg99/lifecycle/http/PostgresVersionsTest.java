@@ -272,7 +272,8 @@ class PostgresVersionsTest {
 
         TestApi.Answer passed = send(200, "POST", "old/upgrade", again);
         assertEquals("passed", passed.text("trial"));
-        assertEquals(List.of("words"), passed.json().path("losses").findValuesAsText("name"));
+        assertEquals("[]", passed.json().path("losses").toString(), "an earlier client would need --yes");
+        assertEquals(List.of("words"), passed.json().path("affected").findValuesAsText("name"));
         assertEquals(Set.of(id), DATABASES.trials.keySet());
         DATABASES.trials.clear();
         assertEquals("failed", send(200, "POST", "old/upgrade", again).text("trial"));

@@ -47,7 +47,8 @@ CREATE FUNCTION cron_internal.is_out_of_time() RETURNS boolean LANGUAGE sql SET 
     SELECT clock_timestamp() > now() + interval '5 seconds' AND current_setting('cron.has_progress', true) IS NOT DISTINCT FROM 'on'
 $$;
 
--- Without an outcome, only the process ID is stored. A note that the claim has left follows the message.
+-- Without an outcome, only the process ID is stored. A note that the claim has left follows the message, unless
+-- the message has the same note.
 CREATE FUNCTION cron_internal.update_runs(runs bigint[], pid int, outcome text, message text, at timestamptz) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -57,7 +58,8 @@ BEGIN
     RETURN cron_internal.try_write(format($sql$
         UPDATE cron.job_run_details
         SET job_pid = coalesce(($1).job_pid, job_pid), status = coalesce(($1).status, status), end_time = ($1).end_time,
-            return_message = nullif(pg_catalog.concat_ws('; ', ($1).return_message, return_message), '')
+            return_message = CASE WHEN pg_catalog.strpos(($1).return_message, return_message) > 0 THEN ($1).return_message
+                ELSE nullif(pg_catalog.concat_ws('; ', ($1).return_message, return_message), '') END
         WHERE runid = ANY (%L::bigint[])$sql$, runs), run);
 END $$;
 

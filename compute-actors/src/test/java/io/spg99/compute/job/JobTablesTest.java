@@ -186,6 +186,17 @@ class JobTablesTest {
     }
 
     @Test
+    void givenATriggerThatFailsAtTheStartAndTheEndOfARun_thenTheMessageSaysSoOnce() throws IOException {
+        as(SUPERUSER, "GRANT SET ON PARAMETER session_replication_role TO tenant");
+        addFailingTrigger(
+                "TRIGGER fail BEFORE INSERT OR UPDATE ON cron.job_run_details" + " FOR EACH ROW WHEN (NEW.jobid = 1)");
+        String runs = runAll();
+        as(SUPERUSER, "REVOKE SET ON PARAMETER session_replication_role FROM tenant");
+        assertEquals(
+                "succeeded|1 row; a trigger has failed with SQLSTATE 22012 and was skipped\nsucceeded|1 row", runs);
+    }
+
+    @Test
     void givenAnOwnerThatCannotSkipAFailingTrigger_whenJobsRun_thenOnlyTheirRowsAreMissing() throws IOException {
         addFailingTrigger("TRIGGER fail BEFORE INSERT OR UPDATE ON cron.job_run_details FOR EACH ROW"
                 + " WHEN (NEW.jobid = 1 OR NEW.jobid = 2 AND NEW.status = 'succeeded')");

@@ -23,14 +23,15 @@ record FinalCommit(Connection connection, SequenceValues sequences, Optional<Dur
 
     /**
      * A WAL sender is idle in a transaction while it exports the snapshot of a new slot. It shows no xact_start. A
-     * session that waits for snapshots after its commit does not count, because the handoff releases it.
+     * session that waits for snapshots after its commit does not count, because the handoff releases it. Nor do
+     * the agent's sessions, whose checkpoints would otherwise postpone the handoff of a busy writer.
      */
     private static final String OLDEST_TRANSACTION = """
             SELECT (extract(epoch FROM max(clock_timestamp() - began)) * 1000)::bigint
             FROM pg_stat_activity, LATERAL (SELECT CASE
                 WHEN backend_type = 'client backend' THEN xact_start
                 WHEN backend_type = 'walsender' AND state = 'idle in transaction' THEN state_change END) t (began)
-            WHERE pid <> pg_backend_pid()
+            WHERE usename IS DISTINCT FROM SESSION_USER
                 AND (wait_event IS DISTINCT FROM 'SnapshotLag' OR backend_xid IS NOT NULL OR backend_xmin IS NOT NULL)""";
 
     /** This commit waits for two Safekeepers. They then have all earlier WAL, including asynchronous commits. */

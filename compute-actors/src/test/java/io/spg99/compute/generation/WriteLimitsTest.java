@@ -381,8 +381,11 @@ class WriteLimitsTest {
             FutureTask<String> next = new FutureTask<>(() -> ask(small, "UPDATE t SET body = 'next' RETURNING body"));
             Thread.ofPlatform().daemon().start(next);
             await(isWaiting);
+            // The agent's own work, such as a checkpoint, is no client's transaction either.
+            run(agent, "BEGIN");
             lagged.actor.tell(GenerationCommand.PrepareHandOver.INSTANCE);
             assertEquals(new GenerationEvent.HandOverPrepared(2, Optional.empty()), TestDatabase.next(lagged.owner));
+            run(agent, "ROLLBACK");
             await(() -> {
                 progress.run();
                 return next.isDone();

@@ -145,8 +145,13 @@ class PlacementTest {
     void givenTwoOtherNodes_whenTwoCandidatesBeginAtOnce_thenTheyNeverGoToTheSame() {
         nodes(2);
         for (int pair = 0; pair < 200; pair++) {
-            Stream.of("a" + pair, "b" + pair).parallel().forEach(database -> candidate(database, 3, 2));
+            List<ActorRef<GenerationCommand>> both = Stream.of("a" + pair, "b" + pair)
+                    .parallel()
+                    .map(database -> candidate(database, 3, 2))
+                    .toList();
             others.forEach(other -> expectAt(other, 3));
+            // Unanswered, they would end by themselves during a later pair, and could leave the nodes uneven.
+            both.forEach(this::end);
         }
     }
 

@@ -107,10 +107,14 @@ record PageserverHistory(
 
     @Override
     public IntegrityReport inspect(Inspection inspection) throws IOException {
+        boolean intact = false;
         try {
-            return inspections.inspect(inspection);
+            IntegrityReport report = inspections.inspect(inspection);
+            intact = report.damaged() == 0;
+            return report;
         } finally {
-            if (inspection.mode() == Inspection.Mode.REPAIR) {
+            // With kept bases, snapshots would go on making patches for a damaged block, instead of storing it whole.
+            if (!intact || inspection.mode() == Inspection.Mode.REPAIR) {
                 inspection.timelines().forEach(timeline -> redo.discardKeptFiles(timeline.id()));
             }
         }

@@ -115,7 +115,8 @@ final class PageserverRole {
                         clock)
                 .with(new Preparer(
                         new WriterRules(storage.binaries(), storage.images(), config),
-                        config.getDuration("spg99.pageserver.prepare-limit")));
+                        config.getDuration("spg99.pageserver.prepare-limit")))
+                .reportingDamageTo(worker::discardKeptFiles);
         Collector collector = new Collector(
                 objects, settings.retention(), clock, () -> clockCompared.getAsBoolean() && formats.allowsDeletion());
         SystemTimeline system = node.systemTimeline();

@@ -11,7 +11,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,10 +27,14 @@ final class KeptDirectories {
 
     private final RedoDirectories directories;
     private final long limit;
+    private final Duration idleLimit;
     private final Delay expiry;
 
     /** Guarded by this. */
     private final Map<TimelineId, Lease> leases = new HashMap<>();
+
+    /** A value of {@link System#nanoTime}. Guarded by this. */
+    private long noBasesUntil = System.nanoTime();
 
     /**
      * @param limit in bytes, for all timelines together
@@ -40,6 +43,7 @@ final class KeptDirectories {
     KeptDirectories(RedoDirectories directories, long limit, Duration idleLimit, Executor blocking) {
         this.directories = directories;
         this.limit = limit;
+        this.idleLimit = idleLimit;
         this.expiry = Delay.of(idleLimit).on(blocking);
     }
 
@@ -64,10 +68,19 @@ final class KeptDirectories {
             return directory;
         }
 
+        /** Returns the room that the limit and the disk leave at present. */
+        KeptDirectory.Room room() {
+            File disk = directories.root().toFile();
+            return new Share(this, Math.min(limit, DiskRoom.forCache(bytes() + disk.getUsableSpace(), disk.getTotalSpace())));
+        }
+
         /** Fills the directory with as many files as there is room for, and keeps it for the next replay. */
         void keep(Filler filler) throws IOException {
-            long room = release(this);
-            filler.fill(length -> charge(this, length, room));
+            KeptDirectory.Room room = room();
+            synchronized (KeptDirectories.this) {
+                charged = 0;
+            }
+            filler.fill(room);
             if (!directory.isEmpty()) {
                 synchronized (KeptDirectories.this) {
                     inUse = !isCurrent(this);
@@ -91,8 +104,37 @@ final class KeptDirectories {
 
     @FunctionalInterface
     interface Filler {
-        /** @param room reserves so many bytes, and returns false if it cannot */
-        void fill(LongPredicate room) throws IOException;
+        void fill(KeptDirectory.Room room) throws IOException;
+    }
+
+    /** Files come before bases. After a file has found no room, all timelines give their bases up for a while. */
+    private final class Share implements KeptDirectory.Room {
+
+        private final Lease lease;
+        private final long most;
+
+        Share(Lease lease, long most) {
+            this.lease = lease;
+            this.most = most;
+        }
+
+        @Override
+        public boolean forFile(long bytes) {
+            synchronized (KeptDirectories.this) {
+                boolean granted = charge(lease, bytes, most);
+                if (!granted && isCurrent(lease)) {
+                    noBasesUntil = System.nanoTime() + idleLimit.toNanos();
+                }
+                return granted;
+            }
+        }
+
+        @Override
+        public boolean forBases(long bytes) {
+            synchronized (KeptDirectories.this) {
+                return System.nanoTime() - noBasesUntil >= 0 && charge(lease, bytes, most);
+            }
+        }
     }
 
     /** Returns the directory of that snapshot, or an empty one. A timeline has one replay at a time. */
@@ -144,18 +186,6 @@ final class KeptDirectories {
 
     private void remove(Lease lease) {
         leases.remove(lease.timeline, lease);
-    }
-
-    /** Takes a lease's bytes out of the sum, and returns how large the sum may become. */
-    private long release(Lease lease) {
-        File disk = directories.root().toFile();
-        long free = disk.getUsableSpace();
-        long total = disk.getTotalSpace();
-        synchronized (this) {
-            long room = Math.min(limit, DiskRoom.forCache(bytes() + free, total));
-            lease.charged = 0;
-            return room;
-        }
     }
 
     private synchronized boolean charge(Lease lease, long length, long room) {

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
 
 /**
  * The files of tables and indexes that a busy timeline's last replay has left for the next one, which then need not
@@ -31,7 +30,7 @@ final class KeptDirectory {
     /** Keeping a file is not worth two renames if snapshots change fewer of its blocks. */
     private static final int LEAST_USE = 32;
 
-    private static final int MOST_FILES = 256;
+    static final int MOST_FILES = 256;
 
     /** Tells a manifest from one of the same name that a repair or another Pageserver has made. */
     private record Identity(Lsn end, long madeAtMillis, List<Layer> layers) {
@@ -41,13 +40,22 @@ final class KeptDirectory {
         }
     }
 
+    /** Grants disk space. A method reserves so many bytes, or returns false. */
+    interface Room {
+        boolean forFile(long bytes);
+
+        boolean forBases(long bytes);
+    }
+
     private final Path directory;
+    private final KeptBases bases;
     private final List<KeptFile> files = new ArrayList<>();
     private Optional<Identity> snapshot = Optional.empty();
 
     /** @param directory is made for the first file, on the file system of the data directories */
     KeptDirectory(Path directory) {
         this.directory = directory;
+        this.bases = new KeptBases(directory);
     }
 
     boolean isOf(Manifest manifest) {
@@ -56,6 +64,29 @@ final class KeptDirectory {
 
     boolean isEmpty() {
         return files.isEmpty();
+    }
+
+    /**
+     * Returns the bases for the next replay, which must make its snapshot with them.
+     *
+     * @param patched the blocks of which that snapshot will try to make patches
+     */
+    KeptBases.Use openBases(Manifest before, Map<RelationFile, BitSet> patched, Room room) {
+        patched.forEach((name, blocks) -> {
+            int length = blocks(before, name);
+            // A file needs its room before its bases do.
+            int copies = files.stream().anyMatch(file -> file.name().equals(name)) ? 1 : 2;
+            if (isWorthKeeping(name, blocks)
+                    && bases.admits(name.path())
+                    && room.forBases((long) copies * length * RelationFile.BLOCK)) {
+                bases.add(name.path(), length);
+            }
+        });
+        return bases.open(!patched.isEmpty());
+    }
+
+    private static boolean isWorthKeeping(RelationFile name, BitSet wanted) {
+        return name.fork() == RelationFile.Fork.MAIN && !name.isCatalog() && wanted.cardinality() >= LEAST_USE;
     }
 
     /**
@@ -121,7 +152,7 @@ final class KeptDirectory {
      *
      * @param made   the snapshot that was published from that directory
      * @param wanted the blocks that the replay has read
-     * @param room   is asked for each file's length in turn, the file with the densest changes first
+     * @param room   is asked for each file's length in turn, the file with the densest changes first, and then for their bases
      */
     void takeFrom(
             Path pgdata,
@@ -129,13 +160,13 @@ final class KeptDirectory {
             Manifest before,
             Manifest made,
             Map<RelationFile, BitSet> wanted,
-            LongPredicate room,
+            Room room,
             int threads)
             throws IOException {
         Map<RelationFile, KeptFile> known = new HashMap<>();
         files.forEach(file -> known.put(file.name(), file));
         wanted.forEach((name, blocks) -> {
-            if (name.fork() == RelationFile.Fork.MAIN && !name.isCatalog() && blocks.cardinality() >= LEAST_USE) {
+            if (isWorthKeeping(name, blocks)) {
                 known.computeIfAbsent(name, KeptFile::new);
             }
         });
@@ -144,7 +175,7 @@ final class KeptDirectory {
         for (KeptFile file : known.values()) {
             Optional<BitSet> changed = agent.changed(file.name());
             if (changed.isPresent()) {
-                file.advance(blocks(made, file), changed.get().cardinality());
+                file.advance(blocks(made, file.name()), changed.get().cardinality());
                 if (file.use() >= LEAST_USE && file.blocks() > 0) {
                     worthwhile.add(file);
                 }
@@ -152,20 +183,21 @@ final class KeptDirectory {
         }
         worthwhile.sort(Comparator.comparingDouble(file -> (double) file.blocks() / file.use()));
         for (KeptFile file : worthwhile) {
-            if (files.size() < MOST_FILES && room.test(file.bytes())) {
+            if (files.size() < MOST_FILES && room.forFile(file.bytes())) {
                 BitSet written = agent.changed(file.name()).orElseThrow();
-                written.set(Math.min(blocks(before, file), file.blocks()), file.blocks());
+                written.set(Math.min(blocks(before, file.name()), file.blocks()), file.blocks());
                 FileTree.makeOpen(directory);
                 Files.move(pgdata.resolve(file.name().path()), place(file));
                 file.remember(place(file), written, threads);
                 files.add(file);
             }
         }
+        bases.retain(files.stream().map(file -> file.name().path()).toList(), room::forBases);
         snapshot = Optional.of(Identity.of(made));
     }
 
-    private static int blocks(Manifest manifest, KeptFile file) {
-        return manifest.file(file.name().path())
+    private static int blocks(Manifest manifest, RelationFile file) {
+        return manifest.file(file.path())
                 .map(found -> (int) (found.size() / RelationFile.BLOCK))
                 .orElse(0);
     }

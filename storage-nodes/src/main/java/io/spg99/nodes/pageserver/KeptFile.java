@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.patch.BlockPatch;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.thread.Parallel;
 import java.io.IOException;
@@ -12,7 +13,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
 
 /**
  * What is known of a relation's file that a redo worker keeps for its next snapshot. The file is never synced and may
@@ -70,9 +70,7 @@ final class KeptFile {
     /** Notes the content of a block that the snapshot takes from the file. Threads may do so for different blocks. */
     void observe(int block, byte[] content) {
         if (block < blocks()) {
-            CRC32C crc = new CRC32C();
-            crc.update(content, 0, RelationFile.BLOCK);
-            checksums[block] = (int) crc.getValue();
+            checksums[block] = BlockPatch.checksum(content, 0);
         }
     }
 
@@ -115,7 +113,6 @@ final class KeptFile {
     private static BitSet readPart(Path file, BitSet blocks, int first, Check check) throws IOException {
         BitSet accepted = new BitSet();
         ByteBuffer buffer = ByteBuffer.allocate(BLOCKS_AT_ONCE * RelationFile.BLOCK);
-        CRC32C crc = new CRC32C();
         int limit = first + PART_BLOCKS;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, LinkOption.NOFOLLOW_LINKS)) {
             for (int at = blocks.nextSetBit(first), end; at >= 0 && at < limit; at = blocks.nextSetBit(end)) {
@@ -130,9 +127,8 @@ final class KeptFile {
                     }
                 }
                 for (int block = at; block < end; block++) {
-                    crc.reset();
-                    crc.update(buffer.array(), (block - at) * RelationFile.BLOCK, RelationFile.BLOCK);
-                    accepted.set(block, check.accepts(block, (int) crc.getValue()));
+                    int checksum = BlockPatch.checksum(buffer.array(), (block - at) * RelationFile.BLOCK);
+                    accepted.set(block, check.accepts(block, checksum));
                 }
             }
         }

@@ -58,9 +58,6 @@ record Promotion(Replay replay, PostgresProcess server, Path sockets, Duration d
                 autovacuum = off
                 max_worker_processes = 0
                 checkpoint_completion_target = 0
-                # The replay would otherwise spend a third of its time on writing the buffers that it replaces.
-                bgwriter_delay = 10ms
-                bgwriter_lru_maxpages = 4000
                 wal_init_zero = off
                 log_min_error_statement = panic
                 """.formatted(listItem(sockets.toString()), preloaded(replay.programs(), libraries));

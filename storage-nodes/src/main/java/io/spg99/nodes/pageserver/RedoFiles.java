@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.ReadThrough;
@@ -44,7 +45,8 @@ record RedoFiles(
             Optional<ReadThroughLibrary> library,
             RedoDirectories directories,
             ReadThroughSettings settings,
-            Executor blocking)
+            Executor blocking,
+ BaseCache bases)
             throws IOException {
         DataDirectory directory = new DataDirectory(pgdata);
         DataDirectory.Content content = new DataDirectory(image).content();
@@ -57,7 +59,7 @@ record RedoFiles(
         try {
             SoftBasebackup laid = SoftBasebackup.lay(snapshot, pgdata, content, user);
             ReadThrough agent = ReadThrough.create(
-                    pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking, true), settings);
+                    pgdata, shared, user, laid.sizes(), new SnapshotBlocks(snapshot, blocking, true, bases), settings);
             laid.tell(agent);
             Map<String, String> environment = library.get().environment(shared, pgdata);
             return new RedoFiles(pgdata, directory.content(), Optional.of(agent), environment, Optional.of(shared));

@@ -269,12 +269,13 @@ public final class RedoWorker implements SnapshotMaker {
             }
             SnapshotReader reader = new SnapshotReader(store, before, image);
             times.ended("wal");
-            Manifest made;
+            Manifest result;
+            Map<RelationFile, BitSet> wanted = blocks.orElse(Map.of());
             try (KeptDirectories.Lease lease = kept.take(before);
+                    KeptBases.Use bases = lease.directory().openBases(before, patches && !job.ended() ? wanted : Map.of(), lease.room());
                     Replay replay = new Replay(replayer, reader, image)) {
-                replay.layFiles(job.base());
-                Map<RelationFile, BitSet> wanted = blocks.orElse(Map.of());
-                Map<RelationFile, BitSet> missing = replay.reuse(lease.directory(), wanted);
+                replay.layFiles(job.base(), bases);
+                Map<RelationFile, BitSet> missing = replay.reuse(lease.directory(), wanted, threads(job));
                 if (blocks.isPresent()) {
                     replay.readAhead(missing);
                 }
@@ -284,16 +285,17 @@ public final class RedoWorker implements SnapshotMaker {
                 times.ended("files");
                 SnapshotBuilder.Target target = redo(job, before, replay, commits.walker(), fetched, patches);
                 times.ended("replay");
-                made = replay.storeChanges(store, target, lease.directory());
+                Manifest made = replay.storeChanges(store, target, lease.directory());
                 times.ended("store");
                 if (publish(store, before, made, commits) && !job.ended()) {
-                    keep(lease, replay, made, wanted);
+                    keep(lease, room -> replay.leave(lease.directory(), made, wanted, room, threads(job)), made);
                 }
+                result = made;
             }
             times.ended("publish");
-            log(before, made, times);
+            log(before, result, times);
             return new Advanced(
-                    Optional.of(made), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
+                    Optional.of(result), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
         } finally {
             FileTree.delete(fetched);
         }
@@ -328,7 +330,13 @@ public final class RedoWorker implements SnapshotMaker {
                 end,
                 clock,
                 random.nextLong(),
-                patches ? ManifestFormat.WITH_PATCHES : format.get());
+                patches ? ManifestFormat.WITH_PATCHES : format.get(),
+                true,
+                threads(job));
+    }
+
+    private static int threads(RedoJob job) {
+        return SnapshotBuilder.threads(!job.mayWait());
     }
 
     /** Returns false if another Pageserver has published the same snapshot. */
@@ -358,16 +366,15 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     /** The snapshot is published, so a failure here only makes the next one slower. */
-    private static void keep(
-            KeptDirectories.Lease lease, Replay replay, Manifest made, Map<RelationFile, BitSet> wanted) {
+    private static void keep(KeptDirectories.Lease lease, KeptDirectories.Filler filler, Manifest made) {
         try {
-            lease.keep(room -> replay.leave(lease.directory(), made, wanted, room));
+            lease.keep(filler);
         } catch (IOException e) {
             LOG.info("no files are kept for the next snapshot: timeline={} reason={}", made.timeline(), e.toString());
         }
     }
 
-    /** Makes the timeline's next snapshot fetch all its blocks, as after a repair. */
+    /** Makes the timeline's next snapshot fetch all its blocks, as after a repair, or when kept ones would hide damage. */
     public void discardKeptFiles(TimelineId timeline) {
         kept.discard(timeline);
     }

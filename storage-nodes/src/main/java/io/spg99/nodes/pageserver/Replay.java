@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
@@ -34,7 +35,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,8 +45,6 @@ import org.slf4j.LoggerFactory;
  * they are declared. They block. Closing leaves no process and no file.
  */
 final class Replay implements AutoCloseable {
-
-    private static final int THREADS = Math.min(8, Runtime.getRuntime().availableProcessors());
 
     private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
 
@@ -70,6 +68,7 @@ final class Replay implements AutoCloseable {
     private long walBytes;
     private ReplayBuffers.@Nullable Grant buffers;
 
+    private BaseCache bases = BaseCache.NONE;
     private boolean readsAhead;
     private boolean discardsLater;
 
@@ -106,6 +105,12 @@ final class Replay implements AutoCloseable {
 
     /** @param base of the timeline whose WAL is replayed */
     void layFiles(TimelineBase base) throws IOException {
+        layFiles(base, BaseCache.NONE);
+    }
+
+    /** Does the same for a replay whose fetches and whose snapshot use this cache. */
+    void layFiles(TimelineBase base, BaseCache cache) throws IOException {
+        bases = cache;
         shared.images().materialize(before.image(), base, pgdata);
         files = RedoFiles.lay(
                 reader,
@@ -115,7 +120,8 @@ final class Replay implements AutoCloseable {
                 shared.library(),
                 shared.directories(),
                 ReadThroughSettings.DEFAULT.withCacheLimit(shared.settings().cacheLimit()),
-                shared.readers());
+                shared.readers(),
+                cache);
     }
 
     RedoFiles files() {
@@ -138,9 +144,9 @@ final class Replay implements AutoCloseable {
     }
 
     /** Moves the files that the previous replay has left into place, and returns the wanted blocks that they lack. */
-    Map<RelationFile, BitSet> reuse(KeptDirectory kept, Map<RelationFile, BitSet> wanted) throws IOException {
+    Map<RelationFile, BitSet> reuse(KeptDirectory kept, Map<RelationFile, BitSet> wanted, int threads) throws IOException {
         Optional<ReadThrough> agent = files().through();
-        return agent.isPresent() ? kept.moveInto(pgdata, agent.get(), wanted, THREADS) : wanted;
+        return agent.isPresent() ? kept.moveInto(pgdata, agent.get(), wanted, threads) : wanted;
     }
 
     /** Starts to fetch the blocks that the WAL changes, for a caller that knows them. {@link #takeWal} then does not. */
@@ -210,6 +216,9 @@ final class Replay implements AutoCloseable {
                 # Redo looks this many blocks, and this much WAL, ahead: what it changes comes from object storage.
                 maintenance_io_concurrency = 256
                 wal_decode_buffer_size = 2MB
+                # The replay would otherwise spend a third of its time on writing the buffers that it replaces.
+                bgwriter_delay = 10ms
+                bgwriter_lru_maxpages = 4000
                 # No restart point but the last one.
                 checkpoint_timeout = 1d
                 max_wal_size = 1TB
@@ -275,7 +284,8 @@ final class Replay implements AutoCloseable {
                 files().through(),
                 target,
                 shared.directories().scratch(before.timeline()),
-                observer);
+                observer,
+                bases);
         // A directory that somebody deletes meanwhile looks like a database without some of its relations.
         if (!names.contains("global/pg_control")
                 || !directory.content().files().keySet().equals(names)) {
@@ -286,12 +296,12 @@ final class Replay implements AutoCloseable {
     }
 
     /** Moves files out for the next replay. See {@link KeptDirectory#takeFrom}. */
-    void leave(KeptDirectory kept, Manifest made, Map<RelationFile, BitSet> wanted, LongPredicate room)
+    void leave(KeptDirectory kept, Manifest made, Map<RelationFile, BitSet> wanted, KeptDirectory.Room room, int threads)
             throws IOException {
         Optional<ReadThrough> agent = files().through();
         if (agent.isPresent()) {
             agent.get().closeAndWait();
-            kept.takeFrom(pgdata, agent.get(), before, made, wanted, room, THREADS);
+            kept.takeFrom(pgdata, agent.get(), before, made, wanted, room, threads);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.spg99.nodes.pageserver;
 
+import java.util.function.Consumer;
 import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -42,6 +43,7 @@ public final class Sealer {
     private final Collector collector;
     private final Clock clock;
     private final Preparer preparer;
+    private final Consumer<TimelineId> onDamage;
     private final SharedReplays replays;
     private final NewestObjectsCheck check;
     private final IndexCache indexes = new IndexCache();
@@ -50,7 +52,7 @@ public final class Sealer {
     /** The timelines that are being made. Attempts for one timeline would share directories, so they take turns. */
     private final Map<TimelineId, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
 
-    private Sealer(Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer) {
+    private Sealer(Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer, Consumer<TimelineId> onDamage) {
         this.replayer = replayer;
         this.objects = objects;
         this.replays = new SharedReplays(objects);
@@ -59,6 +61,7 @@ public final class Sealer {
         this.collector = new Collector(objects, replayer.settings().retention(), clock, () -> true);
         this.clock = clock;
         this.preparer = preparer;
+        this.onDamage = onDamage;
     }
 
     /** @param directory as for {@link RedoWorker#open}, and not the same one */
@@ -73,12 +76,17 @@ public final class Sealer {
             Clock clock)
             throws IOException {
         return new Sealer(
-                Replayer.open(binaries, user, images, library, directory, settings), objects, clock, Preparer.NONE);
+                Replayer.open(binaries, user, images, library, directory, settings), objects, clock, Preparer.NONE, timeline -> {});
     }
 
     /** Returns a sealer that also makes masked and schema-only branches. Use it instead of this one. */
     public Sealer with(Preparer branches) {
-        return new Sealer(replayer, objects, clock, branches);
+        return new Sealer(replayer, objects, clock, branches, onDamage);
+    }
+
+    /** Returns a sealer that tells the listener when it has marked objects of a source as damaged. Use it instead of this one. */
+    public Sealer reportingDamageTo(Consumer<TimelineId> listener) {
+        return new Sealer(replayer, objects, clock, preparer, listener);
     }
 
     /**
@@ -113,6 +121,7 @@ public final class Sealer {
                 if (Thread.currentThread().isInterrupted() || !reads.markAll()) {
                     throw e;
                 }
+                onDamage.accept(request.source().timeline());
             }
         }
     }

@@ -26,7 +26,7 @@ public final class BlockPatch {
 
     /** Returns whether the patch at {@code offset} was made for this base. */
     public static boolean isFor(byte[] patches, int offset, byte[] base) {
-        return view(patches, offset).getInt() == checksum(base);
+        return view(patches, offset).getInt() == checksum(base, 0);
     }
 
     /**
@@ -37,7 +37,7 @@ public final class BlockPatch {
      */
     public static void apply(byte[] patches, int offset, byte[] base, byte[] into, int at) {
         ByteBuffer patch = view(patches, offset);
-        require(patch.getInt() == checksum(base), "it was made for another version of its block");
+        require(patch.getInt() == checksum(base, 0), "it was made for another version of its block");
         int done = 0;
         while (done < BLOCK) {
             require(patch.remaining() >= STEP, "it has no end");
@@ -66,9 +66,10 @@ public final class BlockPatch {
         return Math.min(length, end);
     }
 
-    static int checksum(byte[] base) {
+    /** Returns the CRC-32C of the block at {@code offset}. */
+    public static int checksum(byte[] blocks, int offset) {
         CRC32C crc = new CRC32C();
-        crc.update(base, 0, BLOCK);
+        crc.update(blocks, offset, BLOCK);
         return (int) crc.getValue();
     }
 

@@ -37,7 +37,7 @@ public final class PatchEncoder {
     /** Returns the patch without its zeros at the end, or nothing if it would have more than {@code limit} bytes. */
     public Optional<byte[]> encode(byte[] base, byte[] block, int limit) {
         index(base);
-        patch.clear().putInt(BlockPatch.checksum(base));
+        patch.clear().putInt(BlockPatch.checksum(base, 0));
         int done = 0;
         int shift = 0;
         int at = 0;

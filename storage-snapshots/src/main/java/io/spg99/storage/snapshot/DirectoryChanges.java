@@ -25,14 +25,14 @@ import java.util.TreeMap;
  * @param root  the data directory, which has the content of the written blocks
  * @param files all files, in the order of their paths
  */
-record DirectoryChanges(Path root, List<String> directories, List<FileChange> files, BlockObserver observer) {
+record DirectoryChanges(Path root, List<String> directories, List<FileChange> files, BlockObserver observer, BaseCache bases) {
 
     DirectoryChanges(Path root, List<String> directories, List<FileChange> files) {
-        this(root, directories, files, BlockObserver.NONE);
+        this(root, directories, files, BlockObserver.NONE, BaseCache.NONE);
     }
 
-    DirectoryChanges observedBy(BlockObserver other) {
-        return new DirectoryChanges(root, directories, files, other);
+    DirectoryChanges with(BlockObserver other, BaseCache cache) {
+        return new DirectoryChanges(root, directories, files, other, cache);
     }
 
     /** The arguments are those of {@link SnapshotBuilder#build}. Blocks. */

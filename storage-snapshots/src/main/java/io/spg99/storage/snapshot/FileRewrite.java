@@ -3,7 +3,6 @@ package io.spg99.storage.snapshot;
 import io.spg99.storage.snapshot.SnapshotFile.Run;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
 import java.util.List;
@@ -25,20 +24,24 @@ final class FileRewrite {
         this.layers = layers;
     }
 
-    /** @param root the data directory. A file without written blocks need not exist there */
-    List<Run> apply(FileChange file, Path root) throws IOException {
+    /** A file without written blocks need not exist in the data directory. */
+    List<Run> apply(FileChange file, DirectoryChanges changes) throws IOException {
+        String path = file.known().path();
         compaction.begin(file.known(), old);
         BitSet written = file.written();
         int next = 0;
         if (!written.isEmpty()) {
             try (FileChannel channel =
-                    FileChannel.open(root.resolve(file.known().path()), StandardOpenOption.READ)) {
+                    FileChannel.open(changes.root().resolve(path), StandardOpenOption.READ)) {
                 byte[] bytes = new byte[Math.min(BLOCKS_AT_ONCE, file.blocks()) * Blocks.SIZE];
                 for (int at = written.nextSetBit(0); at >= 0; at = written.nextSetBit(next)) {
                     carryOver(file.known(), next, at);
                     next = Math.min(written.nextClearBit(at), at + BLOCKS_AT_ONCE);
                     DirectoryChanges.read(channel, at, next - at, file.size(), bytes);
                     add(bytes, next - at);
+                    for (int block = at; block < next; block++) {
+                        changes.bases().replace(path, block, bytes, (block - at) * Blocks.SIZE);
+                    }
                 }
             }
         }

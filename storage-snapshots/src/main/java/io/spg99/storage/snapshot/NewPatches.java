@@ -1,5 +1,6 @@
 package io.spg99.storage.snapshot;
 
+import java.util.Comparator;
 import io.spg99.storage.patch.PatchEncoder;
 import io.spg99.storage.patch.PatchQueue;
 import io.spg99.storage.readthrough.RelationFile;
@@ -70,12 +71,13 @@ final class NewPatches implements Closeable {
         for (FileChange file : files) {
             BitSet patched = makesPatches && mayHavePatches(file) ? encode(file) : new BitSet(0);
             Optional<SnapshotFile> old = PatchFiles.of(before.manifest(), file.known());
+            BitSet whole = file.written().get(0, file.blocks());
+            whole.andNot(patched);
+            changes.bases().invalidate(file.known().path(), file.blocks(), whole);
             if (old.isEmpty() && patched.isEmpty()) {
                 data.add(file);
                 continue;
             }
-            BitSet whole = file.written().get(0, file.blocks());
-            whole.andNot(patched);
             data.add(new FileChange(file.known(), file.size(), whole));
             String path = PatchFiles.pathFor(file.known().path());
             patches.add(old.map(known -> FileChange.of(known, file.size(), file.written()))
@@ -123,26 +125,48 @@ final class NewPatches implements Closeable {
     }
 
     private List<Patch> encode(FileChange file, FileRuns runs, int[] blocks) throws IOException {
-        List<FilePart> wanted = Arrays.stream(blocks)
-                .mapToObj(number -> new FilePart(file.known(), number, 1))
-                .toList();
         List<Patch> patches = new ArrayList<>();
         PatchEncoder encoder = new PatchEncoder();
-        byte[] base = new byte[Blocks.SIZE];
         byte[] block = new byte[Blocks.SIZE];
-        byte[] buffer = Objects.requireNonNullElseGet(buffers.poll(), () -> new byte[BLOCKS_OF_A_PART * Blocks.SIZE]);
         String path = file.known().path();
         try (FileChannel channel = FileChannel.open(changes.root().resolve(path), StandardOpenOption.READ)) {
-            bases.readInto(wanted, buffer, (part, bytes, offset) -> {
-                System.arraycopy(bytes, offset, base, 0, Blocks.SIZE);
-                DirectoryChanges.read(channel, part.first(), 1, file.size(), block);
-                changes.observer().observe(path, part.first(), block);
-                encoder.encode(base, block, limit(runs.at(part.first())))
-                        .ifPresent(patch -> patches.add(new Patch(part.first(), patch)));
+            readBases(file.known(), blocks, (number, base) -> {
+                DirectoryChanges.read(channel, number, 1, file.size(), block);
+                changes.observer().observe(path, number, block);
+                encoder.encode(base, block, limit(runs.at(number)))
+                        .ifPresent(patch -> patches.add(new Patch(number, patch)));
             });
         }
-        buffers.add(buffer);
+        patches.sort(Comparator.comparingInt(Patch::block));
         return patches;
+    }
+
+    @FunctionalInterface
+    private interface BaseSink {
+        void accept(int block, byte[] base) throws IOException;
+    }
+
+    /** Passes on the bases that the cache has, and then fetches the others. */
+    private void readBases(SnapshotFile file, int[] blocks, BaseSink sink) throws IOException {
+        byte[] base = new byte[Blocks.SIZE];
+        List<FilePart> missing = new ArrayList<>();
+        for (int number : blocks) {
+            if (changes.bases().read(file.path(), number, base)) {
+                sink.accept(number, base);
+            } else {
+                missing.add(new FilePart(file, number, 1));
+            }
+        }
+        if (missing.isEmpty()) {
+            return;
+        }
+        byte[] buffer = Objects.requireNonNullElseGet(buffers.poll(), () -> new byte[BLOCKS_OF_A_PART * Blocks.SIZE]);
+        bases.readInto(missing, buffer, (part, bytes, offset) -> {
+            changes.bases().offer(file.path(), part.first(), bytes, offset);
+            System.arraycopy(bytes, offset, base, 0, Blocks.SIZE);
+            sink.accept(part.first(), base);
+        });
+        buffers.add(buffer);
     }
 
     private int limit(SnapshotFile.Run base) {

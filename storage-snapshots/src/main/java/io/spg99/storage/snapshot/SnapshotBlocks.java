@@ -22,6 +22,7 @@ public final class SnapshotBlocks implements BlockSource {
     private final SnapshotReader snapshot;
     private final Executor blocking;
     private final boolean isOnlySource;
+    private final BaseCache bases;
 
     /** Made when it is first asked for; until it is there only what lies together in a file is known to be together. */
     private final AtomicReference<@Nullable CompletableFuture<LayerContents>> contents = new AtomicReference<>();
@@ -33,6 +34,12 @@ public final class SnapshotBlocks implements BlockSource {
 
     /** @param isOnlySource no newer snapshot takes over, so a read of a missing object is not worth repeating */
     public SnapshotBlocks(SnapshotReader snapshot, Executor blocking, boolean isOnlySource) {
+        this(snapshot, blocking, isOnlySource, BaseCache.NONE);
+    }
+
+    /** @param bases is offered the base of each block that is read */
+    public SnapshotBlocks(SnapshotReader snapshot, Executor blocking, boolean isOnlySource, BaseCache bases) {
+        this.bases = bases;
         this.snapshot = snapshot;
         this.blocking = blocking;
         this.isOnlySource = isOnlySource;
@@ -86,7 +93,7 @@ public final class SnapshotBlocks implements BlockSource {
 
     private ByteBuffer readNow(List<BlockRange> pieces) throws IOException {
         try {
-            return ByteBuffer.wrap(snapshot.read(pieces));
+            return ByteBuffer.wrap(snapshot.read(pieces, bases));
         } catch (CorruptSnapshotException | EOFException e) {
             throw new UnreadableBlocksException("blocks are damaged: first of them=" + pieces.getFirst(), e);
         } catch (FileNotFoundException e) {

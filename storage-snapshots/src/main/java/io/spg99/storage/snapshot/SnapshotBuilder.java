@@ -50,9 +50,15 @@ public final class SnapshotBuilder {
      * @param clock  asked for each new object, so that nothing looks old while it is being made
      * @param random makes the names of the new objects unique
      * @param compacts false if a client waits: the snapshot then stores only what has changed
+     * @param threads how many make patches and compress at once; the result is the same for any number
      */
     public record Target(
-            int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts) {
+            int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts, int threads) {
+
+        public Target(
+                int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts) {
+            this(generation, redo, end, clock, random, format, compacts, SnapshotBuilder.threads(!compacts));
+        }
 
         public Target(int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format) {
             this(generation, redo, end, clock, random, format, true);
@@ -63,18 +69,13 @@ public final class SnapshotBuilder {
             this(generation, redo, end, clock, random, ManifestFormat.UNCHANGED);
         }
 
-        /** A client that waits gets all processors. Other snapshots leave half of a larger machine to the servers. */
-        int threads() {
-            return Math.min(PROCESSORS, Math.clamp(compacts ? PROCESSORS / 2 : PROCESSORS, 2, MOST_THREADS));
-        }
-
         boolean makesPatches() {
             return compacts && format == ManifestFormat.WITH_PATCHES;
         }
 
         /** It has other random names, because the first attempt may have stored objects. */
         Target withoutCompaction() {
-            return new Target(generation, redo, end, clock, random + Integer.MAX_VALUE, format, false);
+            return new Target(generation, redo, end, clock, random + Integer.MAX_VALUE, format, false, threads);
         }
 
         /** Names for the new objects. */
@@ -98,6 +99,11 @@ public final class SnapshotBuilder {
         this.scratch = scratch;
         this.limits = limits;
         this.names = target.names();
+    }
+
+    /** A snapshot for which somebody waits gets all processors. Others leave half of them to the commits. */
+    public static int threads(boolean awaited) {
+        return Math.clamp(awaited ? PROCESSORS : PROCESSORS / 2, 1, MOST_THREADS);
     }
 
     /**
@@ -132,8 +138,23 @@ public final class SnapshotBuilder {
             Path scratch,
             BlockObserver observer)
             throws IOException {
+        return build(store, before, directory, untouched, through, target, scratch, observer, BaseCache.NONE);
+    }
+
+    /** Does the same with a cache of the previous snapshot's bases, which then has those of the new one. */
+    public static Manifest build(
+            SnapshotStore store,
+            SnapshotReader before,
+            DataDirectory directory,
+            DataDirectory.Content untouched,
+            Optional<ReadThrough> through,
+            Target target,
+            Path scratch,
+            BlockObserver observer,
+            BaseCache bases)
+            throws IOException {
         DirectoryChanges changes =
-                DirectoryChanges.find(before, directory, untouched, through).observedBy(observer);
+                DirectoryChanges.find(before, directory, untouched, through).with(observer, bases);
         return new SnapshotBuilder(store, before, changes, target, scratch, SnapshotLimits.DEFAULT).build();
     }
 
@@ -186,7 +207,7 @@ public final class SnapshotBuilder {
                 manifest.add(
                         file.known().path(),
                         file.size(),
-                        new FileRewrite(old, compaction, layers).apply(file, changes.root()));
+                        new FileRewrite(old, compaction, layers).apply(file, changes));
             });
             layers.endLayer();
             before.tables().forEach(known(patchFiles), (i, old) -> {

@@ -182,6 +182,11 @@ public final class SnapshotReader {
      * @throws CorruptSnapshotException if what is stored is not what was written
      */
     byte[] read(List<BlockRange> ranges) throws IOException {
+        return read(ranges, BaseCache.NONE);
+    }
+
+    /** Does the same, and offers the cache each block before its patch is applied. */
+    byte[] read(List<BlockRange> ranges, BaseCache bases) throws IOException {
         List<FilePart> parts = new ArrayList<>(ranges.size());
         RelationFile previous = null;
         for (BlockRange range : ranges) {
@@ -190,7 +195,13 @@ public final class SnapshotReader {
             previous = range.file();
         }
         byte[] result = new byte[Math.toIntExact(blocksOf(parts) * Blocks.SIZE)];
-        fetch(parts, result, parts.size() == 1 ? KEPT_OF_A_RANGE : 0, isOfScan(parts));
+        PatchRead patches = fetchBases(parts, result, parts.size() == 1 ? KEPT_OF_A_RANGE : 0, isOfScan(parts));
+        pass(parts, result, (part, bytes, offset) -> {
+            for (int i = 0; i < part.count(); i++) {
+                bases.offer(part.file().path(), part.first() + i, bytes, offset + i * Blocks.SIZE);
+            }
+        });
+        patches.applyTo(result);
         return result;
     }
 
@@ -217,6 +228,11 @@ public final class SnapshotReader {
 
     /** @param result gets the blocks from its first byte on, whatever it held before */
     private void fetch(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan) throws IOException {
+        fetchBases(parts, result, keepUpTo, isOfScan).applyTo(result);
+    }
+
+    /** Returns the patches that the result still needs. */
+    private PatchRead fetchBases(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan) throws IOException {
         ScatteredRead scattered = new ScatteredRead(store.objects(), layers, result, isOfScan);
         PatchRead patches = new PatchRead(scattered);
         locate(parts, (file, run, offset, arePatches) -> {
@@ -231,7 +247,7 @@ public final class SnapshotReader {
             }
         });
         scattered.read(keepUpTo);
-        patches.applyTo(result);
+        return patches;
     }
 
     ScatteredRead scatteredRead(byte[] result) {

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import java.util.OptionalInt;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
@@ -87,10 +88,18 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         return failure.isEmpty();
     }
 
-    /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */
-    void checkpoint(WriterAddress writer) throws SQLException {
+    /**
+     * A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them.
+     *
+     * @param maxWalSizeMb a new distance between PostgreSQL's own checkpoints
+     */
+    void checkpoint(WriterAddress writer, OptionalInt maxWalSizeMb) throws SQLException {
         try (Connection connection = AgentSession.open(socket(writer));
                 Statement statement = connection.createStatement()) {
+            if (maxWalSizeMb.isPresent()) {
+                statement.execute("ALTER SYSTEM SET max_wal_size = " + maxWalSizeMb.getAsInt());
+                statement.execute("SELECT pg_reload_conf()");
+            }
             statement.execute("CHECKPOINT");
             statement.execute("""
                     DO $$

@@ -191,8 +191,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case GenerationCommand.Recover recover -> onRecover(recover.recovery());
             case GenerationCommand.TakeOver takeOver -> onTakeOver(takeOver.recovery());
             case GenerationCommand.ShareHot share -> node.files().publishHotBlocks(spec);
-            case GenerationCommand.SnapshotPublished published ->
-                monitor.onSnapshot(published.end(), published.progress());
+            case GenerationCommand.SnapshotPublished published -> monitor.onSnapshot(published);
             case GenerationCommand.Checkpoint checkpoint -> monitor.onCheckpointWanted();
             case GenerationCommand.SetLimits set -> limits.set(set.limits());
             case GenerationCommand.LastUsed used -> memory.onLastUsed(used.when());

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.statement.RunningStatement;
@@ -35,8 +36,13 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * The newest snapshot ends there.
      *
      * @param progress present if the Pageserver makes progress. An earlier release takes any repetition for that
+     * @param plan     comes with the progress, unless the writer must make many checkpoints
      */
-    record SnapshotPublished(Lsn end, Optional<ReplayCost> progress) implements GenerationCommand {
+    record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan) implements GenerationCommand {
+        public SnapshotPublished(Lsn end, Optional<ReplayCost> progress) {
+            this(end, progress, Optional.empty());
+        }
+
         public SnapshotPublished(Lsn end) {
             this(end, Optional.empty());
         }

@@ -114,6 +114,7 @@ public sealed interface GenerationEvent extends ComputeMessage {
      * @param wantsSnapshot whether its cache or the time of a recovery needs a new snapshot; an earlier release does
      *     not send it
      * @param recovery the estimated time of a recovery; an earlier release does not send it
+     * @param checkpoint where the last checkpoint record begins; an earlier release does not send it
      */
     record Load(
             int generation,
@@ -122,8 +123,13 @@ public sealed interface GenerationEvent extends ComputeMessage {
             long misses,
             long evicted,
             boolean wantsSnapshot,
-            Optional<Duration> recovery)
+            Optional<Duration> recovery,
+            Optional<Lsn> checkpoint)
             implements GenerationEvent {
+        public Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot, Optional<Duration> recovery) {
+            this(generation, cpu, memory, misses, evicted, wantsSnapshot, recovery, Optional.empty());
+        }
+
         public Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot) {
             this(generation, cpu, memory, misses, evicted, wantsSnapshot, Optional.empty());
         }

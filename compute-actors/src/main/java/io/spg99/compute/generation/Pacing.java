@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import java.util.Optional;
+import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.postgres.PgControl;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,13 +15,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param slows  whether the server was last given a rate
  * @param waited by its sessions since its start
+ * @param checkpoint where its last checkpoint record begins; empty before the first sample
  */
-record Pacing(WritePace pace, boolean slows, Duration waited) {
+record Pacing(WritePace pace, boolean slows, Duration waited, Optional<Lsn> checkpoint) {
 
     private static final Logger LOG = LoggerFactory.getLogger(ComputeNode.class);
 
     static Pacing of(WritePace pace) {
-        return new Pacing(pace, false, Duration.ZERO);
+        return new Pacing(pace, false, Duration.ZERO, Optional.empty());
     }
 
     /**
@@ -31,14 +34,15 @@ record Pacing(WritePace pace, boolean slows, Duration waited) {
     Pacing apply(Path pgdata, SnapshotProgress progress, BooleanSupplier maySlow, boolean sparesSmall) {
         try {
             PaceFile.Report report = PaceFile.read(pgdata);
-            WritePace next = pace.after(progress.lag(PgControl.read(pgdata).checkpoint(), report.walEnd()));
+            Lsn last = PgControl.read(pgdata).checkpoint();
+            WritePace next = pace.after(progress.lag(last, report.walEnd()));
             boolean slowing = next.rateForLarge() > 0 && maySlow.getAsBoolean();
             if (slowing) {
                 PaceFile.setRates(pgdata, next.rateForLarge(), sparesSmall ? 0 : next.rateForAll());
             } else if (slows) {
                 PaceFile.setRates(pgdata, 0, 0);
             }
-            return new Pacing(next, slowing, report.waited());
+            return new Pacing(next, slowing, report.waited(), Optional.of(last));
         } catch (IOException e) {
             // A read of pg_control can meet PostgreSQL's write of it.
             LOG.debug("cannot set the pace of writes in this sample: directory={}", pgdata, e);

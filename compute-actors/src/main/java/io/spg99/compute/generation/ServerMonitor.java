@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import java.util.OptionalInt;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import com.typesafe.config.Config;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
@@ -40,6 +42,11 @@ final class ServerMonitor {
 
     private SnapshotProgress progress = SnapshotProgress.NONE;
 
+    private Optional<SnapshotPlan> lastPlan = Optional.empty();
+
+    /** The server's {@code max_wal_size} in MB, or zero if a failure has left that unknown. */
+    private int maxWalSize;
+
     /** Until then, small transactions do not wait for snapshots. */
     private Instant sparesSmallUntil = Instant.EPOCH;
 
@@ -60,6 +67,7 @@ final class ServerMonitor {
         this.spec = context.spec();
         this.node = context.node();
         this.server = server;
+        this.maxWalSize = spec.profile().maxWalSizeMb();
     }
 
     void start() {
@@ -75,7 +83,12 @@ final class ServerMonitor {
     }
 
     /** The next sample switches the read-through cache and the status file to the new snapshot. */
-    void onSnapshot(Lsn end, Optional<ReplayCost> cost) {
+    void onSnapshot(GenerationCommand.SnapshotPublished published) {
+        Lsn end = published.end();
+        Optional<ReplayCost> cost = published.progress();
+        if (cost.isPresent()) {
+            lastPlan = published.plan();
+        }
         if (end.isAfter(progress.snapshot())) {
             checkpointed = false;
             sampleOften();
@@ -140,10 +153,10 @@ final class ServerMonitor {
         // Beyond that bound a snapshot is due anyway, and the answers of an earlier release would count as progress.
         boolean cacheIsFull = !pace.isBeyondLagBound() && node.files().needsSnapshotAfter(spec, progress.snapshot());
         // Scattered updates change many blocks with too little WAL for PostgreSQL to make a checkpoint by itself.
-        if (pace.needsCheckpoint() || (cacheIsFull && !checkpointed)) {
+        if (pace.needsCheckpoint(plan()) || (cacheIsFull && !checkpointed)) {
             checkpointed |= startCheckpoint() && cacheIsFull;
         }
-        boolean wantsSnapshot = pace.needsSnapshot()
+        boolean wantsSnapshot = pace.needsSnapshot(plan())
                 || (cacheIsFull && checkpointed && !context.steps().isRunning(Step.CHECKPOINT));
         usage.ifPresent(now -> {
             // A slowed server may use almost no CPU, and its rate must be renewed.
@@ -160,8 +173,13 @@ final class ServerMonitor {
                             cache.misses(),
                             sampled.evictedNearShare(),
                             wantsSnapshot,
-                            Optional.of(pace.lag().recovery())));
+                            Optional.of(pace.lag().recovery()), pacing.checkpoint()));
         });
+    }
+
+    /** The Safekeepers need many checkpoints while snapshots fail, to stay near their limit. So a plan soon expires. */
+    private Optional<SnapshotPlan> plan() {
+        return lastPlan.filter(known -> progress.isAdvancing(context.now()));
     }
 
     /** Returns false if the previous one has not ended. */
@@ -170,8 +188,17 @@ final class ServerMonitor {
             return false;
         }
         WriterAddress address = server.address();
-        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
+        int wanted = maxWalSizeFor(spec.profile().maxWalSizeMb(), plan());
+        OptionalInt changed = wanted == maxWalSize ? OptionalInt.empty() : OptionalInt.of(wanted);
+        maxWalSize = wanted;
+        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address, changed));
         return true;
+    }
+
+    /** PostgreSQL must not make checkpoints of its own within a long gap. Rounding avoids most changes of the setting. */
+    static int maxWalSizeFor(int ofProfile, Optional<SnapshotPlan> plan) {
+        long gapMb = plan.filter(SnapshotPlan::costly).map(SnapshotPlan::gap).orElse(0L) >> 20;
+        return gapMb <= ofProfile ? ofProfile : Math.clamp(4 * Long.highestOneBit(gapMb - 1), ofProfile, 1 << 20);
     }
 
     /** A checkpoint that is running already is recent enough. */
@@ -189,6 +216,7 @@ final class ServerMonitor {
     /** The next sample tries again. */
     void onCheckpointFailed() {
         checkpointed = false;
+        maxWalSize = 0;
         onCheckpointEnded();
     }
 

@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import java.util.Optional;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.ReplayCost;
 import java.time.Duration;
 
@@ -19,10 +21,7 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     /** WAL that takes this part of the time bound is worth a checkpoint and a snapshot. */
     private static final double WORTH_A_SNAPSHOT = 1.0 / 3;
 
-    /**
-     * This much WAL gets a checkpoint even if it seems cheap. Only a snapshot shows that it is slower to replay, and a
-     * large profile would write minutes of such WAL before its own checkpoint.
-     */
+    /** Without a plan, a snapshot may begin at any time, so this much WAL gets a checkpoint. Less never does for its size. */
     private static final long MUCH_WAL = 4 << 20;
 
     /** At this multiple of the time bound, a writer has the Pageserver's speed. */
@@ -93,14 +92,21 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
     }
 
     /** No snapshot can contain the WAL after the last checkpoint, so slowing the writer would not shorten its replay. */
-    boolean needsCheckpoint() {
+    boolean needsCheckpoint(Optional<SnapshotPlan> plan) {
         return isWorthASnapshot(lag.cost().secondsForWal(lag.afterCheckpoint()))
-                || (timeBound.isPositive() && lag.afterCheckpoint() >= MUCH_WAL);
+                || plan.map(this::endsGap).orElse(timeBound.isPositive() && lag.afterCheckpoint() >= MUCH_WAL);
+    }
+
+    private boolean endsGap(SnapshotPlan plan) {
+        long usable = lag.beforeCheckpoint();
+        return !plan.running()
+                && usable < plan.gap()
+                && usable + lag.afterCheckpoint() >= Math.max(plan.gap(), MUCH_WAL);
     }
 
     /** WAL that is slow to replay needs a snapshot before its size makes one due. */
-    boolean needsSnapshot() {
-        return lag.beforeCheckpoint() > 0 && isWorthASnapshot(lag.secondsForWal());
+    boolean needsSnapshot(Optional<SnapshotPlan> plan) {
+        return plan.filter(SnapshotPlan::running).isEmpty() && lag.beforeCheckpoint() > 0 && isWorthASnapshot(lag.secondsForWal());
     }
 
     private boolean isWorthASnapshot(double seconds) {

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.ReplayCost;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
@@ -46,6 +47,11 @@ final class PaceSimulation {
 
     private WritePace pace;
     private SnapshotProgress heard = SnapshotProgress.NONE.after(Instant.EPOCH, new Lsn(START), Optional.empty());
+    private Optional<SnapshotPlan> plan = Optional.empty();
+
+    /** The checkpoint that the last sample has seen. */
+    private long reported = START;
+
     private long rate;
     private long steps;
 
@@ -114,15 +120,17 @@ final class PaceSimulation {
     /** The agent's sample. It comes before the Pageserver's answer, so it has the news of the previous second. */
     private void sample(Work work) {
         pace = pace.after(heard.lag(new Lsn(checkpoint.bytes()), new Lsn(end.bytes())));
+        reported = checkpoint.bytes();
+        plan = plan.filter(known -> heard.isAdvancing(now()));
         rate = !heard.isAdvancing(now()) ? 0 : work.large() ? pace.rateForLarge() : pace.rateForAll();
-        if (pace.needsCheckpoint()) {
+        if (pace.needsCheckpoint(plan)) {
             checkpoint = end;
         }
     }
 
     private void advance() {
-        boolean enough = end.bytes() - triedUpTo >= WAL_FOR_SNAPSHOT;
-        if (target.isEmpty() && (enough || (pace.needsSnapshot() && dueAt.isEmpty()))) {
+        boolean enough = reported > triedUpTo && reported - snapshot.bytes() >= WAL_FOR_SNAPSHOT;
+        if (target.isEmpty() && (enough || (pace.needsSnapshot(plan) && dueAt.isEmpty()))) {
             dueAt = Optional.of(steps * STEP + (enough ? 0 : DELAY));
         }
         if (!frozen) {
@@ -151,8 +159,9 @@ final class PaceSimulation {
         }
     }
 
-    private void report(ReplayCost reported) {
-        heard = heard.after(now(), new Lsn(snapshot.bytes()), Optional.of(reported));
+    private void report(ReplayCost told) {
+        heard = heard.after(now(), new Lsn(snapshot.bytes()), Optional.of(told));
+        plan = Optional.of(new SnapshotPlan(WAL_FOR_SNAPSHOT, false, target.isPresent()));
     }
 
     private Instant now() {

@@ -1,5 +1,7 @@
 package io.spg99.compute.generation;
 
+import java.util.function.Consumer;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static io.spg99.testing.rules.Limits.HANG;
@@ -401,6 +403,40 @@ class WriteLimitsTest {
                         : FishingOutcomes.continueAndIgnore());
         progress.run();
         assertTrue(lagged.stop().orderly());
+    }
+
+    @Test
+    void givenACostlyGap_thenPostgresMakesFewerCheckpointsOfItsOwn_untilThePlanEnds() throws Exception {
+        TestDatabase spaced = new TestDatabase(KIT);
+        TestDatabase.Run running = spaced.start(2);
+        // No writer is slowed for so fast a Pageserver.
+        Optional<ReplayCost> cost = Optional.of(new ReplayCost(0, 1e-12));
+        Consumer<Optional<SnapshotPlan>> tell =
+                plan -> running.actor.tell(new GenerationCommand.SnapshotPublished(spaced.base.end(), cost, plan));
+        String size = "SHOW max_wal_size";
+        try (Connection agent = AgentSession.open(running.configured().writer().socket().orElseThrow())) {
+            String ofProfile = ask(agent, size);
+            // PostgreSQL's own checkpoints come after 4 or 8 MB, so one more write may be needed to end the gap.
+            await(() -> {
+                long before = Long.parseLong(ask(agent, "SELECT checkpoint_lsn - '%s' FROM pg_control_checkpoint()".formatted(spaced.base.end())));
+                tell.accept(Optional.of(new SnapshotPlan(Math.max(before + 1, 9 << 20), true, false)));
+                run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 200000))");
+                return !ask(agent, size).equals(ofProfile);
+            });
+
+            await(() -> {
+                tell.accept(Optional.empty());
+                run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 200000))");
+                return ask(agent, size).equals(ofProfile);
+            });
+        }
+        running.owner.fishForMessage(
+                HANG,
+                event -> event instanceof GenerationEvent.Load load
+                                && load.checkpoint().orElseThrow().isAfter(spaced.base.end().plus(9 << 20))
+                        ? FishingOutcomes.complete()
+                        : FishingOutcomes.continueAndIgnore());
+        assertTrue(running.stop().orderly());
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.spg99.compute.generation;
 
+import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.compute.generation.PaceSimulation.BOUND;
 import static io.spg99.compute.generation.PaceSimulation.MIB;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,6 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The rules that slow a writer: at single points, and in simulations with many speeds and kinds of WAL. */
 class WritePaceTest {
+
+    private static final Optional<SnapshotPlan> NO_PLAN = Optional.empty();
 
     private static final int ROUNDS = 100;
     private static final long LAG_BOUND = 512 * MIB;
@@ -44,19 +47,43 @@ class WritePaceTest {
     @Test
     void givenCostlyWalAfterTheLastCheckpoint_thenACheckpointAndASnapshotComeBeforeAnySlowdown() {
         WritePace before = pace(new ReplayLag(new ReplayCost(0, 1.0 / MIB), 0, 11 * MIB));
-        assertTrue(before.needsCheckpoint());
-        assertFalse(before.needsSnapshot());
+        assertTrue(before.needsCheckpoint(NO_PLAN));
+        assertFalse(before.needsSnapshot(NO_PLAN));
         assertEquals(0, before.rateForLarge());
 
-        assertFalse(atSeconds(11).needsCheckpoint());
-        assertTrue(atSeconds(11).needsSnapshot());
-        assertFalse(atSeconds(9).needsSnapshot());
+        assertFalse(atSeconds(11).needsCheckpoint(NO_PLAN));
+        assertTrue(atSeconds(11).needsSnapshot(NO_PLAN));
+        assertFalse(atSeconds(9).needsSnapshot(NO_PLAN));
     }
 
     @Test
-    void givenFourMegabytesAfterTheLastCheckpoint_thenTheyGetOneHoweverCheapTheySeem() {
-        assertTrue(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 4 * MIB)).needsCheckpoint());
-        assertFalse(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 3 * MIB)).needsCheckpoint());
+    void givenAPlan_thenOnlyTheWalThatEndsItsGapGetsACheckpoint() {
+        Optional<SnapshotPlan> idle = Optional.of(new SnapshotPlan(100 * MIB, true, false));
+        assertFalse(cheap(0, 99).needsCheckpoint(idle));
+        assertTrue(cheap(0, 100).needsCheckpoint(idle));
+        assertTrue(cheap(99, 1).needsCheckpoint(idle), "an earlier checkpoint does not end the gap");
+        assertFalse(cheap(100, 150).needsCheckpoint(idle), "the Pageserver has a checkpoint to use");
+        assertFalse(cheap(0, 150).needsCheckpoint(Optional.of(new SnapshotPlan(100 * MIB, true, true))));
+        assertFalse(cheap(0, 3).needsCheckpoint(Optional.of(new SnapshotPlan(1024, false, false))));
+    }
+
+    @Test
+    void givenACostlyGap_thenPostgresMakesNoCheckpointWithinIt() {
+        assertEquals(24, ServerMonitor.maxWalSizeFor(24, Optional.empty()));
+        assertEquals(24, ServerMonitor.maxWalSizeFor(24, Optional.of(new SnapshotPlan(20 * MIB, true, false))));
+        assertEquals(24, ServerMonitor.maxWalSizeFor(24, Optional.of(new SnapshotPlan(900 * MIB, false, false))));
+        assertEquals(256, ServerMonitor.maxWalSizeFor(24, Optional.of(new SnapshotPlan(100 * MIB, true, false))));
+        assertEquals(512, ServerMonitor.maxWalSizeFor(24, Optional.of(new SnapshotPlan(256 * MIB, true, true))));
+    }
+
+    private static WritePace cheap(long beforeMib, long afterMib) {
+        return pace(new ReplayLag(ReplayCost.ASSUMED, beforeMib * MIB, afterMib * MIB));
+    }
+
+    @Test
+    void givenNoPlan_thenFourMegabytesGetACheckpointHoweverCheapTheySeem() {
+        assertTrue(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 4 * MIB)).needsCheckpoint(NO_PLAN));
+        assertFalse(pace(new ReplayLag(ReplayCost.ASSUMED, 0, 3 * MIB)).needsCheckpoint(NO_PLAN));
     }
 
     /** A tenth of a CPU replays half a MiB of scattered updates in a second, and small transactions write up to two. */
@@ -97,7 +124,7 @@ class WritePaceTest {
         WritePace pace = WritePace.of(Duration.ZERO, 0).after(new ReplayLag(ReplayCost.ASSUMED, 1L << 40, 1L << 40));
 
         assertEquals(0, pace.rateForLarge());
-        assertFalse(pace.needsCheckpoint() || pace.needsSnapshot());
+        assertFalse(pace.needsCheckpoint(NO_PLAN) || pace.needsSnapshot(NO_PLAN));
     }
 
     @Test

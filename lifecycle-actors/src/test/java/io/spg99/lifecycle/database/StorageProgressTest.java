@@ -1,5 +1,6 @@
 package io.spg99.lifecycle.database;
 
+import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -90,6 +91,37 @@ class StorageProgressTest {
         assertEquals(first, world.pageserver.receiveMessage());
     }
 
+    private void reportCheckpoint(long at) {
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.empty(), Optional.of(new Lsn(at))));
+    }
+
+    /** Returns the checkpoint that the Pageserver hears with this end of the WAL. */
+    private Optional<Lsn> checkpointWith(long end, boolean diskLow) {
+        WalHistory history = WalHistory.of(1, new Lsn(0)).append(2, new Lsn(100));
+        world.say(new QuorumEvent.Advanced(2, history, new Lsn(end), List.of(), false, diskLow));
+        return world.pageserver.expectMessageClass(Advance.class).checkpoint();
+    }
+
+    @Test
+    void givenANewCheckpoint_thenThePageserverHearsOfItOnce_unlessASafekeepersDiskIsLow() {
+        assertEquals(Optional.empty(), running().checkpoint());
+        long far = 1L << 32;
+        reportCheckpoint(far);
+        awaitMailbox();
+        assertNothingSent(world.pageserver);
+        assertEquals(Optional.of(new Lsn(far)), checkpointWith(2 * far, false));
+
+        reportCheckpoint(far + 1);
+        reportCheckpoint(far + 1);
+        awaitMailbox();
+        assertEquals(
+                Optional.of(new Lsn(far + 1)),
+                world.pageserver.expectMessageClass(Advance.class).checkpoint());
+        assertNothingSent(world.pageserver);
+
+        assertEquals(Optional.empty(), checkpointWith(3 * far, true));
+    }
+
     @Test
     void givenReportsEachSecond_thenTheWriterHearsOfProgressAndTheCatalogOfNothing() {
         Advance advance = running();
@@ -100,14 +132,15 @@ class StorageProgressTest {
         int views = world.catalog.views.size();
 
         advance.replyTo().tell(snapshot);
-        advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED));
+        Optional<SnapshotPlan> plan = Optional.of(new SnapshotPlan(1 << 26, true, false));
+        advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED, plan));
         world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, true, Optional.of(Duration.ofSeconds(40))));
 
         assertEquals(views, world.catalog.views.size());
         assertEquals(
                 Optional.of(end),
                 world.pageserver.expectMessageClass(Advance.class).snapshot());
-        GenerationCommand progress = new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED));
+        GenerationCommand progress = new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED), plan);
         world.generation.fishForMessage(
                 HANG,
                 command -> command.equals(progress) ? FishingOutcomes.complete() : FishingOutcomes.continueAndIgnore());

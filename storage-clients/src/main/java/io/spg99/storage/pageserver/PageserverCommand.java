@@ -35,6 +35,8 @@ public sealed interface PageserverCommand extends StorageMessage {
      * @param booting a generation is starting, for which clients wait: what is due can wait too, until this is told again
      * @param snapshot the end of the newest snapshot that the sender knows of. An earlier release sends none, and cannot
      *                read a {@link PageserverReply.Progress}
+     * @param checkpoint where the writer's last checkpoint record begins, which may be after {@code end}. It is present
+     *                if the writer follows a {@link SnapshotPlan}. Other writers make many checkpoints
      */
     record Advance(
             TimelineBase base,
@@ -45,11 +47,26 @@ public sealed interface PageserverCommand extends StorageMessage {
             boolean over,
             boolean booting,
             ActorRef<PageserverReply> replyTo,
-            Optional<Lsn> snapshot)
+            Optional<Lsn> snapshot,
+            Optional<Lsn> checkpoint)
             implements PageserverCommand {
 
         public Advance {
             sources = List.copyOf(sources);
+        }
+
+        /** For a writer that follows no plan. */
+        public Advance(
+                TimelineBase base,
+                String image,
+                WalHistory history,
+                Lsn end,
+                List<WalSource> sources,
+                boolean over,
+                boolean booting,
+                ActorRef<PageserverReply> replyTo,
+                Optional<Lsn> snapshot) {
+            this(base, image, history, end, sources, over, booting, replyTo, snapshot, Optional.empty());
         }
 
         /** As an earlier release sends it. */

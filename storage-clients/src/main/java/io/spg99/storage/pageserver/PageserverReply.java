@@ -27,8 +27,17 @@ public sealed interface PageserverReply extends StorageMessage {
         }
     }
 
-    /** The Pageserver is ready for the next snapshot, or is advancing with it. Only this lets a writer be slowed. */
-    record Progress(TimelineId timeline, ReplayCost cost) implements PageserverReply {}
+    /**
+     * The Pageserver is ready for the next snapshot, or is advancing with it. Only this lets a writer be slowed.
+     *
+     * @param plan present if the asker has named a checkpoint; an earlier release sends none
+     */
+    record Progress(TimelineId timeline, ReplayCost cost, Optional<SnapshotPlan> plan) implements PageserverReply {
+
+        public Progress(TimelineId timeline, ReplayCost cost) {
+            this(timeline, cost, Optional.empty());
+        }
+    }
 
     record Forgotten(TimelineId timeline) implements PageserverReply {}
 }

@@ -220,7 +220,8 @@ final class FollowPhase {
         // Acceptors that have the quorum position come first, because a reader waits for seconds at one that lags.
         List<WalSource> sources = acceptors.sources(
                 any -> true, acceptor -> !acceptor.flushedOr(Lsn.ZERO).isBefore(proposer.quorumPosition()));
-        return new QuorumEvent.Advanced(proposer.generation(), history, end, sources, over);
+        boolean diskLow = acceptors.positions().stream().anyMatch(Position::diskLow);
+        return new QuorumEvent.Advanced(proposer.generation(), history, end, sources, over, diskLow);
     }
 
     Map<SafekeeperId, Long> lags() {

@@ -47,7 +47,8 @@ public sealed interface SafekeeperReply extends StorageMessage {
                         it.flushed(),
                         it.following(),
                         it.full(),
-                        it.source());
+                        it.source(),
+                        it.diskLow());
             case Stranded at -> new Stranded(seat, at.timeline(), at.generation(), at.flushed());
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
@@ -106,6 +107,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param following  a stream from that generation's writer is up
      * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
      * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
+     * @param diskLow    its disk has little room; earlier releases leave it out
      */
     record Position(
             SafekeeperId safekeeper,
@@ -115,8 +117,22 @@ public sealed interface SafekeeperReply extends StorageMessage {
             Lsn flushed,
             boolean following,
             boolean full,
-            @Nullable WalSource source)
+            @Nullable WalSource source,
+            boolean diskLow)
             implements SafekeeperReply {
+
+        /** A report of a Safekeeper whose disk has room. */
+        public Position(
+                SafekeeperId safekeeper,
+                TimelineId timeline,
+                int promised,
+                int generation,
+                Lsn flushed,
+                boolean following,
+                boolean full,
+                @Nullable WalSource source) {
+            this(safekeeper, timeline, promised, generation, flushed, following, full, source, false);
+        }
 
         /** A report without an address, as earlier releases send it. */
         public Position(

@@ -1,5 +1,8 @@
 package io.spg99.nodes.pageserver;
 
+import java.util.List;
+import java.util.Collections;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
@@ -30,19 +33,19 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * <pre>
  * state     on                                    does, then
  * resting   Advance, over                         waits a little: a start may be going on there   -> due
- *           Advance, enough WAL since the last    does not wait                                   -> due
+ *           Advance, a checkpoint after the gap   does not wait                                   -> due
  *           Advance, the same as before           waits a little; names the newest snapshot       -> due
  *           Advance, less than that               waits for the snapshot's age                    -> due
  *           Forget                                answers, stops
  * due       the time has come                     a worker makes the snapshot                     -> working
  * working   Advance                               is remembered
  *           done                                  tells who asked; looks at what was remembered   -> resting
- *           postponed for its cost                waits for more WAL, or for the snapshot's age -> due
  *           failed                                tries again after a while                       -> due
  *           Forget                                interrupts the worker; answers when it has ended
  * </pre>
  *
- * {@link SnapshotSpacing} says how much WAL is enough. The times of the snapshots give the timeline's {@link ReplayCost}.
+ * {@link SnapshotSpacing} gives the gap, and the writer makes its checkpoint there. A writer that follows no
+ * {@link SnapshotPlan} has the least gap. The times of the snapshots give the timeline's {@link ReplayCost}.
  *
  * <p>In any state, the Advance of a running writer gets Progress, unless the last worker has failed or the present one
  * stands still.
@@ -94,6 +97,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** A writer that has had no snapshot for this long may have begun other work. */
     private static final Duration COST_LIFETIME = Duration.ofMinutes(2);
 
+    /** A writer has this long to make the checkpoint of a plan and to report it. */
+    private static final Duration CHECKPOINT_TIME = Duration.ofSeconds(5);
+
     private static final Duration SEAL_CHECK = Duration.ofSeconds(1);
 
     /**
@@ -123,10 +129,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Stands in for {@link #triedUpTo} while that is zero, as after a restart of the Pageserver during a load. */
     private Lsn firstTold = Lsn.ZERO;
 
-    /** The bytes of WAL after {@link #triedUpTo} that make a snapshot due. */
+    /** The bytes of WAL that pay for the next snapshot. */
     private long gap;
 
-    /** Something other than the amount of WAL has made the next snapshot due, so its cost does not count. */
+    /** Something other than the amount of WAL has made the next snapshot due, so somebody may be waiting for it. */
     private boolean required;
 
     /** The newest snapshot known of. */
@@ -235,6 +241,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             askers.clear();
         }
         awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
+                .filter(known -> known.checkpoint().equals(advance.checkpoint()))
                 .isPresent();
         boolean farAhead = advance.snapshot().isEmpty()
                 && working.filter(
@@ -296,8 +303,20 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         work.upTo().minus(work.from()), work.watch().worked()))
                 .orElse(replayCost);
         ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
+        long next = currentGap();
+        SnapshotPlan plan = new SnapshotPlan(next, next > settings.walForSnapshot(), working.isPresent());
         latest.filter(advance -> advance.snapshot().isPresent())
-                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, told)));
+                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, told, advance.checkpoint().map(named -> plan))));
+    }
+
+    private long currentGap() {
+        return clock.instant().isBefore(since.plus(SnapshotSpacing.LONGEST_WAIT)) ? gap : settings.walForSnapshot();
+    }
+
+    /** Returns whether a checkpoint that no worker has seen lies beyond the gap, and two Safekeepers have it. */
+    private boolean endsGap(Lsn checkpoint, PageserverCommand.Advance advance) {
+        return checkpoint.isBefore(advance.end())
+                && !checkpoint.isBefore(Lsn.max(triedUpTo, snapshotEnd(advance).plus(currentGap())));
     }
 
     /**
@@ -314,14 +333,16 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent()) {
             return;
         }
-        boolean enough = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= gap;
+        boolean much = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
+        boolean enough = next.checkpoint().map(last -> endsGap(last, next)).orElse(much);
+        Duration age = much ? SnapshotSpacing.LONGEST_WAIT.plus(CHECKPOINT_TIME) : settings.mostAge();
         Instant now = clock.instant();
         boolean soon = required || enough;
         // A writer that goes on writing is not starting, and a delay would only lengthen its recovery.
         Duration delay = enough && !next.over() && !anew ? Duration.ZERO : settings.delay();
         Instant wanted = next.booting()
                 ? now.plus(settings.bootLimit())
-                : soon ? now.plus(delay) : since.plus(settings.mostAge());
+                : soon ? now.plus(delay) : since.plus(Collections.min(List.of(age, settings.mostAge())));
         if (anew && postponedUntil.isEmpty()) {
             postponedUntil = Optional.of(now.plus(settings.bootLimit()));
         }
@@ -343,9 +364,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             return this;
         }
         PageserverCommand.Advance next = latest.get();
-        boolean mayWait = !required && due.isBefore(since.plus(settings.mostAge()));
         RedoJob job = new RedoJob(
-                next.base(), next.image(), next.history(), next.end(), next.sources(), mayWait, next.over());
+                next.base(), next.image(), next.history(), next.end(), next.sources(), !required, next.over());
         long wal = job.end().minus(Lsn.min(job.end(), snapshotEnd(next)));
         start(job, workers.forReplay(replayCost.secondsForWal(wal), !next.over() && wal >= settings.walForSnapshot()));
         return this;
@@ -444,16 +464,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         failing = false;
         working = Optional.empty();
-        SnapshotSpacing spacing = settings.spacing();
-        Optional<SnapshotCost> cost = done.result().cost();
-        if (done.result().postponed()) {
-            gap = done.triedUpTo().minus(triedUpTo) + spacing.shortfall(cost.orElseThrow());
-        } else {
-            gap = cost.map(spacing::gap).orElse(spacing.least());
-            triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
-            since = clock.instant();
-            required = false;
-        }
+        gap = done.result().cost().map(cost -> settings.spacing().gap(cost, replayCost)).orElse(settings.walForSnapshot());
+        triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
+        since = clock.instant();
+        required = false;
         if (forgetting.isPresent()) {
             return forget();
         }

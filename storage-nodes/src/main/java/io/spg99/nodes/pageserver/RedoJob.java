@@ -13,7 +13,7 @@ import java.util.List;
  * @param history lineage up to {@code end}
  * @param end     two Safekeepers have the WAL up to here
  * @param sources Safekeepers that serve it
- * @param mayWait only the amount of WAL has made the snapshot due, so a costly one may wait for more
+ * @param mayWait nobody waits for the snapshot, so it leaves processors to the commits
  * @param ended   the generation has ended, so no further snapshot follows soon
  */
 public record RedoJob(
@@ -35,7 +35,7 @@ public record RedoJob(
         this(base, image, history, end, sources, mayWait, false);
     }
 
-    /** A job that makes its snapshot at any cost. */
+    /** A job for which somebody waits. */
     public RedoJob(TimelineBase base, String image, WalHistory history, Lsn end, List<WalSource> sources) {
         this(base, image, history, end, sources, false);
     }

@@ -207,8 +207,7 @@ public final class RedoWorker implements SnapshotMaker {
                     advanced.newest(),
                     storedBytes.add(timeline, store, from, endOf(job, advanced.newest()), added),
                     advanced.newest().map(store::objectsOf).map(store::liveBytes),
-                    advanced.cost(),
-                    advanced.postponed());
+                    advanced.cost());
         } catch (IOException | RuntimeException e) {
             // It is not known what the run has stored.
             storedBytes.forget(timeline);
@@ -226,14 +225,14 @@ public final class RedoWorker implements SnapshotMaker {
     }
 
     private record Advanced(
-            Optional<Manifest> newest, long archivedBytes, Optional<SnapshotCost> cost, boolean postponed) {
+            Optional<Manifest> newest, long archivedBytes, Optional<SnapshotCost> cost) {
 
         Advanced(Optional<Manifest> newest, long archivedBytes) {
-            this(newest, archivedBytes, Optional.empty(), false);
+            this(newest, archivedBytes, Optional.empty());
         }
     }
 
-    /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint and the snapshot need not wait. */
+    /** Archives the new WAL, and makes a snapshot if that WAL has a checkpoint. */
     private Advanced advance(RedoJob asked, SnapshotStore store, Optional<Manifest> newest) throws IOException {
         PhaseTimes times = new PhaseTimes();
         Lsn start = newest.map(Manifest::walStart).orElse(asked.base().start());
@@ -256,17 +255,12 @@ public final class RedoWorker implements SnapshotMaker {
             }
             Lsn end = commits.walker().checkpointEnd();
             long walBytes = end.minus(before.end());
-            Optional<Map<RelationFile, BitSet>> blocks = job.mayWait() || walBytes > RecoveryReadAhead.LITTLE_WAL
+            Optional<Map<RelationFile, BitSet>> blocks = walBytes > RecoveryReadAhead.LITTLE_WAL
                     ? Optional.of(changedBlocks(job, before, fetched, end))
                     : Optional.empty();
             boolean scattered = blocks.isPresent()
                     && SnapshotCost.isScattered(walBytes, blocks.get().values());
             boolean patches = scattered && mayPatch.getAsBoolean();
-            Optional<SnapshotCost> estimate = blocks.filter(changed -> job.mayWait())
-                    .map(changed -> SnapshotCost.estimate(walBytes, changed.values(), before.layers()));
-            if (!patches && estimate.isPresent() && settings.spacing().shortfall(estimate.get()) > 0) {
-                return new Advanced(newest, archived, estimate, true);
-            }
             SnapshotReader reader = new SnapshotReader(store, before, image);
             times.ended("wal");
             Manifest result;
@@ -295,7 +289,7 @@ public final class RedoWorker implements SnapshotMaker {
             times.ended("publish");
             log(before, result, times);
             return new Advanced(
-                    Optional.of(result), archived, estimate.map(cost -> cost.withUploaded(store.addedBytes())), false);
+                    Optional.of(result), archived, blocks.map(changed -> SnapshotCost.of(walBytes, changed.values(), store.addedBytes())));
         } finally {
             FileTree.delete(fetched);
         }

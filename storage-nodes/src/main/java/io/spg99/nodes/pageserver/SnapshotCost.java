@@ -1,16 +1,15 @@
 package io.spg99.nodes.pageserver;
 
 import io.spg99.storage.readthrough.RelationFile;
-import io.spg99.storage.snapshot.Layer;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.List;
 
 /**
  * What one snapshot costs. All values are bytes.
  *
  * @param wal      the WAL that it covers
- * @param uploaded what it adds to object storage
+ * @param uploaded what it adds to object storage, up to the size of the existing blocks that it changes. New blocks must
+ *                 be stored after any gap.
  * @param extent   the parts of the files in which that WAL changes existing blocks, each from the first such block to
  *                 the last. More WAL of the same work changes no more than that.
  */
@@ -20,19 +19,15 @@ public record SnapshotCost(long wal, long uploaded, long extent) {
     private static final int MOST_WAL_FOR_A_PATCH = 2048;
 
     /**
-     * Estimates a snapshot that is not made yet. It leaves out new blocks, because they take no more than their WAL.
-     *
-     * @param changed for each file, the existing blocks that the WAL changes
-     * @param layers  those of the previous snapshot, which show how well the blocks compress
+     * @param changed for each file, the existing blocks that the WAL has changed
+     * @param added   the size of all objects that the snapshot has stored
      */
-    static SnapshotCost estimate(long wal, Collection<BitSet> changed, List<Layer> layers) {
-        long storedBlocks = layers.stream().mapToLong(Layer::blocks).sum();
-        long bytesPerBlock = layers.stream().mapToLong(Layer::bytes).sum() / Math.max(1, storedBlocks);
+    static SnapshotCost of(long wal, Collection<BitSet> changed, long added) {
         long extent = changed.stream()
                 .filter(file -> !file.isEmpty())
                 .mapToLong(file -> file.length() - file.nextSetBit(0))
                 .sum();
-        return new SnapshotCost(wal, count(changed) * bytesPerBlock, extent * RelationFile.BLOCK);
+        return new SnapshotCost(wal, Math.min(added, count(changed) * RelationFile.BLOCK), extent * RelationFile.BLOCK);
     }
 
     /** Returns whether WAL changes so many existing blocks, and so little in each, that patches pay off. */
@@ -43,9 +38,5 @@ public record SnapshotCost(long wal, long uploaded, long extent) {
 
     private static long count(Collection<BitSet> blocks) {
         return blocks.stream().mapToLong(BitSet::cardinality).sum();
-    }
-
-    SnapshotCost withUploaded(long bytes) {
-        return new SnapshotCost(wal, bytes, extent);
     }
 }

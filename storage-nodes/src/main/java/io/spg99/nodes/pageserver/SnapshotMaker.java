@@ -15,22 +15,35 @@ public interface SnapshotMaker {
      * @param newest      may be an older one if no checkpoint followed it; empty if there is none at all
      * @param storedBytes what object storage holds of the timeline, archived WAL included
      * @param liveBytes   the part of that which the newest snapshot's layers take
-     * @param cost        of the snapshot that was made or postponed; only for a job that {@linkplain RedoJob#mayWait may wait}
-     * @param postponed   the snapshot was not made, because it costs too much for its WAL
+     * @param cost        of the snapshot that was made, unless it has very little WAL
      */
-    record Result(
-            Optional<Manifest> newest,
-            long storedBytes,
-            Optional<Long> liveBytes,
-            Optional<SnapshotCost> cost,
-            boolean postponed) {
+    record Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes, Optional<SnapshotCost> cost) {
+
+        /** Makes the same result whatever {@code postponed} is. */
+        @Deprecated
+        @SuppressWarnings("InlineMeSuggester")
+        public Result(
+                Optional<Manifest> newest,
+                long storedBytes,
+                Optional<Long> liveBytes,
+                Optional<SnapshotCost> cost,
+                boolean postponed) {
+            this(newest, storedBytes, liveBytes, cost);
+        }
 
         public Result(Optional<Manifest> newest, long storedBytes, Optional<Long> liveBytes) {
-            this(newest, storedBytes, liveBytes, Optional.empty(), false);
+            this(newest, storedBytes, liveBytes, Optional.empty());
         }
 
         public Result(Optional<Manifest> newest, long storedBytes) {
             this(newest, storedBytes, Optional.empty());
+        }
+
+        /** Returns false, because a worker no longer postpones a snapshot. */
+        @Deprecated
+        @SuppressWarnings("InlineMeSuggester")
+        public boolean postponed() {
+            return false;
         }
     }
 

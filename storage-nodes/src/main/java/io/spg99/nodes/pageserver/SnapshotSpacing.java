@@ -1,20 +1,26 @@
 package io.spg99.nodes.pageserver;
 
+import io.spg99.storage.pageserver.ReplayCost;
+import java.time.Duration;
+
 /**
- * Decides how much WAL lies between two snapshots of a running writer. A snapshot stores each changed block whole, so
- * scattered updates make it much larger than its WAL. A longer gap lets more updates share each block, but a crash and
- * a branch then replay more WAL. Only costly snapshots therefore get one.
+ * Decides how much WAL lies between two snapshots of a running writer. WAL that changes the same blocks again is cheap to
+ * replay, but each snapshot stores those blocks. A longer gap lets more changes share a block, and a crash or a branch
+ * then replays more WAL.
  *
  * @param least the gap in bytes for ordinary work
  * @param most  the longest gap in bytes. If it is not above {@code least}, the cost does not count.
  */
 record SnapshotSpacing(long least, long most) {
 
-    /** The bytes that snapshots should upload for each byte of WAL. The WAL archive adds less than one more. */
-    private static final int UPLOAD_PER_WAL = 4;
+    /** A snapshot waits no longer for its gap. Only a snapshot shows that a writer's WAL has become slower to replay. */
+    static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
 
-    /** A snapshot that uploads less for each byte of WAL is large only because it covers much WAL, as in a bulk load. */
-    private static final int CHEAP_PER_WAL = 2;
+    /** So many bytes of WAL pay for each byte that a snapshot stores again. */
+    private static final int WAL_PER_UPLOAD = 2;
+
+    /** With the next gap's WAL on top, a recovery is still well within the default bound. */
+    private static final double LONGEST_REPLAY_SECONDS = 8;
 
     /**
      * Over a larger extent, updates rarely share a block, so a longer gap would save little. The limit also keeps the
@@ -22,17 +28,11 @@ record SnapshotSpacing(long least, long most) {
      */
     private static final long LARGEST_EXTENT = 1L << 30;
 
-    /** Returns the WAL that pays for a snapshot of this cost. */
-    long gap(SnapshotCost cost) {
-        if (cost.uploaded() <= CHEAP_PER_WAL * cost.wal() || cost.extent() > LARGEST_EXTENT) {
-            return least;
-        }
-        return Math.max(least, Math.min(most, cost.uploaded() / UPLOAD_PER_WAL));
-    }
-
-    /** Returns how much more WAL a snapshot should wait for, or 0. A short wait is not worth a second attempt. */
-    long shortfall(SnapshotCost estimate) {
-        long missing = gap(estimate) - Math.max(least, estimate.wal());
-        return missing > least / 2 ? missing : 0;
+    /** Returns the WAL that pays for another snapshot like the last one. */
+    long gap(SnapshotCost last, ReplayCost replay) {
+        long longest = Math.min(most, (long) (LONGEST_REPLAY_SECONDS / replay.secondsPerByte()));
+        return last.extent() > LARGEST_EXTENT
+                ? least
+                : Math.max(least, Math.min(longest, WAL_PER_UPLOAD * last.uploaded()));
     }
 }

@@ -15,7 +15,7 @@ final class WaitingSeals {
     /** A seal replays less than this by itself, because a snapshot has a fixed cost too. */
     private static final double LEAST_SECONDS = 0.5;
 
-    /** A busy writer makes a checkpoint after about this many bytes of WAL. */
+    /** A running snapshot ends at a checkpoint within about this many bytes of the end of its WAL. */
     private static final long BETWEEN_CHECKPOINTS = 8 << 20;
 
     private final List<Pageserver.CatchUp> waiting = new ArrayList<>();

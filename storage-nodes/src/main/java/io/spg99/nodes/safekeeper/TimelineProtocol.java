@@ -858,7 +858,8 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 view.flushed(),
                 following,
                 following && open.isFull(world.maxWal()),
-                world.source().get());
+                world.source().get(),
+                following && open.isDiskFull());
     }
 
     private void onGetPosition(SafekeeperCommand.GetPosition get) {

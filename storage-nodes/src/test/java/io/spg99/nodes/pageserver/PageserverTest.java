@@ -1,5 +1,10 @@
 package io.spg99.nodes.pageserver;
 
+import java.util.concurrent.atomic.AtomicReference;
+import java.time.ZoneOffset;
+import java.time.InstantSource;
+import java.time.Instant;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -76,22 +81,15 @@ class PageserverTest {
         /** Whether the server of a blocked run uses no CPU time. */
         volatile boolean frozen;
 
-        /** What a job that may wait costs. */
         volatile Optional<SnapshotCost> cost = Optional.empty();
 
-        volatile boolean postpones;
         volatile long storedBytes = 1000;
         volatile Optional<Lsn> newest = Optional.empty();
         final CountDownLatch interrupted = new CountDownLatch(1);
 
         @Override
         public Result advance(RedoJob job) throws IOException {
-            Optional<SnapshotCost> costs = cost.filter(known -> job.mayWait());
-            boolean postponed = costs.isPresent() && postpones;
             jobs.add(job);
-            if (postponed) {
-                return new Result(Optional.empty(), storedBytes, Optional.empty(), costs, true);
-            }
             if (failures.getAndUpdate(left -> Math.max(left - 1, 0)) > 0) {
                 throw new IOException("no source has the WAL");
             }
@@ -118,7 +116,7 @@ class PageserverTest {
                     List.of(),
                     List.of(),
                     List.of());
-            return new Result(Optional.of(made), storedBytes, Optional.empty(), costs, false);
+            return new Result(Optional.of(made), storedBytes, Optional.empty(), cost);
         }
 
         @Override
@@ -372,68 +370,111 @@ class PageserverTest {
                 .get();
 
         assertEquals(Optional.empty(), read.snapshot());
+        assertEquals(Optional.empty(), read.checkpoint());
         assertEquals(
                 previous,
                 serialization
                         .deserialize(serialization.serialize(read).get(), serializer, PreviousAdvance.class.getName())
                         .get());
         KIT.serializationTestKit()
-                .verifySerialization(new PageserverReply.Progress(BASE.timeline(), ReplayCost.ASSUMED), true);
+                .verifySerialization(new PageserverReply.Progress(BASE.timeline(), ReplayCost.ASSUMED, Optional.of(new SnapshotPlan(1, true, true))), true);
     }
 
-    /** Returns a Pageserver with a snapshot at 0x1001000, whose next one costs as much as 16 MB of WAL pay for. */
-    private ActorRef<PageserverCommand> withCostlyWork(Duration age) throws InterruptedException {
+    /** Returns a Pageserver with a snapshot at 0x1001000, whose cost 16 MB of WAL pay for. */
+    private ActorRef<PageserverCommand> withCostlyWork(Duration age, Clock clock) throws InterruptedException {
         Duration delay = Duration.ofMillis(1);
         PageserverSettings settings = new PageserverSettings(1, 16, NEVER, 1, 4 << 20, age, delay, NEVER, delay, NEVER);
         ActorRef<PageserverCommand> told =
-                KIT.spawn(Pageserver.create(settings.withMaxWalForSnapshot(64 << 20), maker, Clock.systemUTC()));
+                KIT.spawn(Pageserver.create(settings.withMaxWalForSnapshot(64 << 20), maker, clock));
+        maker.cost = Optional.of(new SnapshotCost(4 << 20, 8 << 20, 100 << 20));
+        // A snapshot of this little WAL does not make the replay seem slow, however long the test's thread takes.
         advance(told, 0x1001000, true, false);
         assertFalse(maker.next().mayWait());
         expectSnapshot(0x1001000);
-        maker.cost = Optional.of(new SnapshotCost(4 << 20, 64 << 20, 100 << 20));
-        maker.postpones = true;
         return told;
     }
 
-    @Test
-    void givenCostlySnapshots_whenWalArrives_thenEachWaitsForTheWalThatPaysForIt() throws Exception {
-        ActorRef<PageserverCommand> told = withCostlyWork(NEVER);
-        advance(told, 0x1401000, false, false);
-        assertTrue(maker.next().mayWait());
-        advance(told, 0x2000000, false, false);
-        maker.none();
-        maker.postpones = false;
-        advance(told, 0x2001000, false, false);
-        maker.next();
-        expectSnapshot(0x2001000);
+    /** Sends the Advance of a writer that follows a plan. */
+    private void checkpointed(ActorRef<PageserverCommand> told, long checkpoint, long end) {
+        told.tell(new PageserverCommand.Advance(
+                BASE,
+                "image",
+                WalHistory.of(1, BASE.start()).append(2, BASE.end()),
+                new Lsn(end),
+                List.of(),
+                false,
+                false,
+                asker.getRef(),
+                Optional.of(new Lsn(0x1001000)),
+                Optional.of(new Lsn(checkpoint))));
+    }
 
-        advance(told, 0x3000000, false, false);
-        maker.none();
-        advance(told, 0x3001000, false, false);
-        expectSnapshot(0x3001000);
+    private void expectPlan(long gap, boolean costly) {
+        assertEquals(
+                Optional.of(new SnapshotPlan(gap, costly, false)),
+                asker.expectMessageClass(PageserverReply.Progress.class).plan());
     }
 
     @Test
-    void givenAPostponedSnapshot_whenCommitsWaitOrTheGenerationEnds_thenItIsMadeAtOnce() throws Exception {
-        ActorRef<PageserverCommand> told = withCostlyWork(NEVER);
-        advance(told, 0x1401000, false, false);
-        assertTrue(maker.next().mayWait());
-        advance(told, 0x1401000, false, false);
+    void givenCostlySnapshots_whenWalArrives_thenTheNextWaitsForACheckpointAfterTheWalThatPaysForIt() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        checkpointed(told, 0x2000000, 0x2000100);
+        expectPlan(16 << 20, true);
+        checkpointed(told, 0x2000000, 0x2400000);
+        // The Safekeepers lack this checkpoint, and a report that has only a new one is no request.
+        checkpointed(told, 0x2400000, 0x2400000);
+        maker.none();
+
+        checkpointed(told, 0x2400000, 0x2400100);
+
+        RedoJob job = maker.next();
+        assertEquals(new Lsn(0x2400100), job.end());
+        assertTrue(job.mayWait());
+    }
+
+    @Test
+    void givenALongGap_whenCommitsWait_thenTheSnapshotIsMadeAtOnce() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        checkpointed(told, 0x1400000, 0x1401000);
+        checkpointed(told, 0x1400000, 0x1401000);
         assertFalse(maker.next().mayWait());
-        expectSnapshot(0x1001000);
-        expectSnapshot(0x1401000);
-
-        advance(told, 0x1801000, false, false);
-        assertTrue(maker.next().mayWait());
-        advance(told, 0x1802000, true, false);
-        expectSnapshot(0x1802000);
     }
 
     @Test
-    void givenAPostponedSnapshot_whenItsWalIsOld_thenItIsMadeWithoutMoreWal() throws Exception {
-        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofMillis(300));
+    void givenALongGap_whenTheGenerationEnds_thenTheSnapshotIsMadeAtOnce() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        advance(told, 0x1002000, true, false);
+        expectSnapshot(0x1002000);
+    }
+
+    @Test
+    void givenALongGap_whenTheWriterFollowsNoPlan_thenTheLeastWalIsEnough() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
         advance(told, 0x1401000, false, false);
         expectSnapshot(0x1401000);
+    }
+
+    @Test
+    void givenALongGap_whenItsWalIsOld_thenTheSnapshotIsMadeWithoutMoreWal() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(Duration.ofMillis(300), Clock.systemUTC());
+        checkpointed(told, 0x1400000, 0x1401000);
+        assertEquals(new Lsn(0x1401000), maker.next().end());
+    }
+
+    @Test
+    void givenALongGap_whenHalfAMinuteHasPassed_thenThePlanHasTheLeastGap() throws Exception {
+        AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+        InstantSource time = now::get;
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, time.withZone(ZoneOffset.UTC));
+        checkpointed(told, 0x1001000, 0x1402000);
+        expectPlan(16 << 20, true);
+
+        now.set(Instant.EPOCH.plus(SnapshotSpacing.LONGEST_WAIT));
+        checkpointed(told, 0x1001000, 0x1403000);
+        expectPlan(4 << 20, false);
+        checkpointed(told, 0x1403000, 0x1404000);
+
+        assertEquals(new Lsn(0x1404000), maker.next().end());
     }
 
     @Test

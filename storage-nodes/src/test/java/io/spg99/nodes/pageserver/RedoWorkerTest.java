@@ -111,10 +111,8 @@ class RedoWorkerTest {
     }
 
     @Test
-    void givenScatteredUpdates_whenTheirSnapshotMayWait_thenItIsMadeOnlyAfterEnoughWal() throws Exception {
-        RedoWorker worker = timelines.redoWorker(
-                timelines.binaries,
-                PageserverSettings.defaults().withWalForSnapshot(16 << 10).withMaxWalForSnapshot(64 << 20));
+    void givenScatteredUpdates_thenTheirSnapshotReportsItsCost_andALoadCostsAlmostNothing() throws Exception {
+        RedoWorker worker = timelines.redoWorker(timelines.objects);
         TestTimelines.Timeline timeline = timelines.timeline();
         timeline.start();
         try (Connection connection = timeline.connect()) {
@@ -122,29 +120,24 @@ class RedoWorkerTest {
                     connection,
                     "CREATE TABLE t WITH (fillfactor = 90, autovacuum_enabled = off) AS SELECT i, 0 AS n,"
                             + " sha512(i::text::bytea) AS v FROM generate_series(1, 30000) i");
-            Manifest first = timeline.publish(worker, connection);
+            timeline.publish(worker, connection);
 
-            SnapshotMaker.Result early = advanceIfCheap(worker, timeline, connection, "i % 60 = 0");
-            assertTrue(early.postponed(), "cost=" + early.cost());
-            assertEquals(first.end(), early.newest().orElseThrow().end());
+            SnapshotCost updates = costOf(worker, timeline, connection, "UPDATE t SET n = n + 1 WHERE i % 10 = 0");
+            assertTrue(updates.uploaded() > 1 << 20 && updates.uploaded() > 4 * updates.wal(), "cost=" + updates);
 
-            SnapshotMaker.Result late = advanceIfCheap(worker, timeline, connection, "i % 3 = 0");
-            assertFalse(late.postponed(), "cost=" + late.cost());
-            assertTrue(late.newest().orElseThrow().end().isAfter(first.end()));
-            SnapshotCost cost = late.cost().orElseThrow();
-            assertTrue(cost.uploaded() > 1 << 20 && cost.uploaded() < 4 * cost.wal(), "cost=" + cost);
+            SnapshotCost load = costOf(worker, timeline, connection, "CREATE TABLE u AS TABLE t");
+            assertTrue(load.wal() > 1 << 20 && load.uploaded() < load.wal() / 4, "cost=" + load);
         }
         timeline.kill();
     }
 
-    private static SnapshotMaker.Result advanceIfCheap(
-            RedoWorker worker, TestTimelines.Timeline timeline, Connection connection, String rows) throws Exception {
-        Workload.run(connection, "UPDATE t SET n = n + 1 WHERE " + rows, "CHECKPOINT");
+    private static SnapshotCost costOf(
+            RedoWorker worker, TestTimelines.Timeline timeline, Connection connection, String sql) throws Exception {
+        Workload.run(connection, sql, "CHECKPOINT");
         Lsn end = Lsn.parse(Workload.ask(connection, "SELECT pg_current_wal_flush_lsn()"));
         Awaitility.await("the quorum position")
                 .until(() -> !timeline.quorumPosition().isBefore(end));
-        RedoJob job = timeline.running(end);
-        return worker.advance(new RedoJob(job.base(), job.image(), job.history(), end, job.sources(), true));
+        return worker.advance(timeline.running(end)).cost().orElseThrow();
     }
 
     @Test

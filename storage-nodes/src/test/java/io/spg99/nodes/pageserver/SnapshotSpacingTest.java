@@ -3,7 +3,7 @@ package io.spg99.nodes.pageserver;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.spg99.storage.snapshot.Layer;
+import io.spg99.storage.pageserver.ReplayCost;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
@@ -12,75 +12,61 @@ import org.junit.jupiter.api.Test;
 class SnapshotSpacingTest {
 
     private static final long MB = 1 << 20;
-    private static final SnapshotSpacing SPACING = new SnapshotSpacing(8 * MB, 64 * MB);
-
-    /** Blocks of 3,400 bytes each. */
-    private static final List<Layer> LAYERS = List.of(new Layer("000000000001-0000000000000001", 1000, 3_400_000));
+    private static final SnapshotSpacing SPACING = new SnapshotSpacing(8 * MB, 256 * MB);
+    private static final ReplayCost FAST = new ReplayCost(0.5, 1.0 / (64 * MB));
 
     private static SnapshotCost cost(long wal, long uploaded, long extent) {
         return new SnapshotCost(wal * MB, uploaded * MB, extent * MB);
     }
 
     @Test
-    void givenTheCostOfASnapshot_thenTheGapIsAQuarterOfItWithinTheLimits() {
-        assertEquals(8 * MB, SPACING.gap(cost(8, 30, 500)));
-        assertEquals(40 * MB, SPACING.gap(cost(8, 160, 500)));
-        assertEquals(40 * MB, SPACING.gap(cost(42, 160, 500)), "the same work keeps its gap");
-        assertEquals(64 * MB, SPACING.gap(cost(8, 800, 1024)));
+    void givenTheCostOfASnapshot_thenTheGapIsTwiceThatWithinTheLimits() {
+        assertEquals(8 * MB, SPACING.gap(cost(8, 3, 500), FAST));
+        assertEquals(80 * MB, SPACING.gap(cost(8, 40, 500), FAST));
+        assertEquals(80 * MB, SPACING.gap(cost(82, 40, 500), FAST), "the same work keeps its gap");
+        assertEquals(256 * MB, SPACING.gap(cost(8, 800, 1024), FAST));
+    }
+
+    @Test
+    void givenWalThatIsSlowToReplay_thenTheGapTakesAtMostEightSeconds() {
+        assertEquals(32 * MB, SPACING.gap(cost(8, 200, 500), new ReplayCost(0.5, 1.0 / (4 * MB))));
+        assertEquals(8 * MB, SPACING.gap(cost(8, 200, 500), new ReplayCost(0.5, 2.0 / MB)));
     }
 
     @Test
     void givenABulkLoadOrUpdatesAllOverALargeTable_thenTheGapStaysShort() {
-        assertEquals(8 * MB, SPACING.gap(cost(500, 300, 1)));
-        assertEquals(8 * MB, SPACING.gap(cost(8, 200, 1025)));
-        assertEquals(0, SPACING.shortfall(cost(8, 200, 1025)));
-    }
-
-    @Test
-    void givenAnEstimate_thenASnapshotWaitsOnlyIfMuchWalIsMissing() {
-        assertEquals(32 * MB, SPACING.shortfall(cost(8, 160, 500)));
-        assertEquals(0, SPACING.shortfall(cost(36, 160, 500)));
-        assertEquals(0, SPACING.shortfall(cost(64, 800, 1000)));
-        assertEquals(0, SPACING.shortfall(cost(1, 30, 500)), "the checkpoint is early, but the snapshot is small");
+        BitSet lastBlock = new BitSet();
+        lastBlock.set(70_000);
+        assertEquals(8 * MB, SPACING.gap(SnapshotCost.of(500 * MB, List.of(lastBlock), 300 * MB), FAST));
+        assertEquals(8 * MB, SPACING.gap(cost(8, 200, 1025), FAST));
     }
 
     @Test
     void givenAMaximumThatIsNotAboveTheMinimum_thenTheCostDoesNotCount() {
         for (long most : new long[] {0, 8 * MB}) {
-            SnapshotSpacing fixed = new SnapshotSpacing(8 * MB, most);
-            assertEquals(8 * MB, fixed.gap(cost(8, 160, 500)));
-            assertEquals(0, fixed.shortfall(cost(8, 160, 500)));
+            assertEquals(8 * MB, new SnapshotSpacing(8 * MB, most).gap(cost(8, 160, 500), FAST));
         }
     }
 
     @Test
-    void givenChangedBlocks_thenTheEstimateHasTheirStoredSizeAndTheirExtent() {
+    void givenChangedBlocks_thenTheCostHasTheirStoredSizeAndTheirExtent() {
         BitSet file = new BitSet();
         file.set(100);
         file.set(109);
         assertEquals(
-                new SnapshotCost(7, 4 * 3400, 20 * 8192),
-                SnapshotCost.estimate(7, List.of(file, new BitSet(), file), LAYERS));
-        assertEquals(0, SnapshotCost.estimate(7, List.of(file), List.of()).uploaded());
+                new SnapshotCost(7, 4 * 3400, 20 * 8192), SnapshotCost.of(7, List.of(file, new BitSet(), file), 4 * 3400));
     }
 
     @Test
-    void givenRandomUpdatesOfATableOf558Megabytes_thenNoSnapshotUploadsMuchMoreThanFourTimesItsWal() {
+    void givenRandomUpdatesOfATableOf100Megabytes_thenSoonNoSnapshotUploadsMuchMoreThanHalfItsWal() {
         Random random = new Random(1);
-        long due = SPACING.least();
-        for (int snapshot = 0; snapshot < 3; snapshot++) {
+        long gap = SPACING.least();
+        for (int snapshot = 0; snapshot < 4; snapshot++) {
             BitSet changed = new BitSet();
-            long wal = 0;
-            SnapshotCost cost;
-            do {
-                for (; wal < due; wal += 137) {
-                    changed.set(random.nextInt(71_400));
-                }
-                cost = SnapshotCost.estimate(wal, List.of(changed), LAYERS);
-                due = wal + SPACING.shortfall(cost);
-            } while (due > wal);
-            assertTrue(cost.uploaded() < 4.3 * wal && wal <= 64 * MB, cost.toString());
-            due = SPACING.gap(cost);
+            random.ints(gap / 400, 0, 12_800).forEach(changed::set);
+            SnapshotCost cost = SnapshotCost.of(gap, List.of(changed), 3400L * changed.cardinality());
+            assertTrue(snapshot < 2 || cost.uploaded() < 0.51 * gap, cost.toString());
+            gap = SPACING.gap(cost, FAST);
         }
     }
 }

@@ -57,7 +57,7 @@ public record StorageEventHandler(
         }
         return switch (reply) {
             case PageserverReply.Snapshot snapshot -> onSnapshot(database, snapshot);
-            case PageserverReply.Progress progress -> Step.act(() -> storage.onProgress(database, progress.cost()));
+            case PageserverReply.Progress progress -> Step.act(() -> storage.onProgress(database, progress));
             case PageserverReply.Forgotten forgotten -> actor.ignoreStale(forgotten);
         };
     }

@@ -111,7 +111,7 @@ public final class Autoscaling {
                 waitingClients,
                 storage.storedBytes(database),
                 actor.now());
-        storage.onLoad(load);
+        storage.onLoad(database, load);
         if (load.wantsSnapshot()) {
             storage.requireSnapshot(database);
         }

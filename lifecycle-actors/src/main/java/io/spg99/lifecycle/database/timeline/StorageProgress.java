@@ -172,18 +172,50 @@ public final class StorageProgress {
     }
 
     /** Passes a sign of the Pageserver's progress on to the writer. */
+    public void onProgress(Existing database, PageserverReply.Progress progress) {
+        computes.tellWriter(new GenerationCommand.SnapshotPublished(
+                snapshotEnd(database), Optional.of(progress.cost()), progress.plan()));
+    }
+
+    /** Does the same without a plan. */
+    @Deprecated
     public void onProgress(Existing database, ReplayCost cost) {
-        computes.tellWriter(new GenerationCommand.SnapshotPublished(snapshotEnd(database), Optional.of(cost)));
+        onProgress(database, new PageserverReply.Progress(database.made().timeline().timeline(), cost));
     }
 
     public void onLoad(GenerationEvent.Load load) {
         lastLoad = Optional.of(load);
     }
 
+    /** Also tells the Pageserver of a new checkpoint that the last report covers, because no other report may follow. */
+    public void onLoad(Existing database, GenerationEvent.Load load) {
+        Optional<Lsn> before = plannedCheckpoint(database);
+        onLoad(load);
+        Lsn least = snapshotEnd(database).plus(actor.services().historyServices().lags().walForSnapshot());
+        plannedCheckpoint(database)
+                .filter(checkpoint -> !before.equals(Optional.of(checkpoint)) && !checkpoint.isBefore(least))
+                .filter(checkpoint -> checkpoint.isBefore(lastAdvance.orElseThrow().end()))
+                .ifPresent(checkpoint -> tellPageserver(database));
+    }
+
+    /**
+     * Returns the writer's last checkpoint, which lets the Pageserver plan a long gap. A Safekeeper whose disk fills up
+     * needs a checkpoint for each snapshot that frees WAL, so there is no plan then.
+     */
+    private Optional<Lsn> plannedCheckpoint(Existing database) {
+        return lastAdvance
+                .filter(advanced -> !advanced.over() && !advanced.diskLow())
+                .flatMap(advanced -> loadOfWriter(database))
+                .flatMap(GenerationEvent.Load::checkpoint);
+    }
+
+    private Optional<GenerationEvent.Load> loadOfWriter(Existing database) {
+        return lastLoad.filter(load -> database.lifecycle() == Lifecycle.READY && computes.isWriter(load.generation()));
+    }
+
     /** Returns the estimated time of a recovery, if the database is ready and its writer has reported one. */
     public Optional<Duration> recovery(Existing database) {
-        return lastLoad.filter(load -> database.lifecycle() == Lifecycle.READY && computes.isWriter(load.generation()))
-                .flatMap(GenerationEvent.Load::recovery);
+        return loadOfWriter(database).flatMap(GenerationEvent.Load::recovery);
     }
 
     /** Only a snapshot lets the Safekeepers cut a lineage, and one that exceeds a message could never get a snapshot. */
@@ -273,7 +305,8 @@ public final class StorageProgress {
                 advanced.over(),
                 database.lifecycle() == Lifecycle.BOOTING,
                 pageserverReplies,
-                Optional.of(snapshotEnd(database)))));
+                Optional.of(snapshotEnd(database)),
+plannedCheckpoint(database))));
         told = owner;
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }

@@ -17,32 +17,11 @@ import java.util.TreeMap;
 /**
  * Which blocks redo of some WAL will read: those that its records name, but for those that they bring whole or make anew. For reading
  * ahead only: PostgreSQL alone knows what redo does, and reads maps and other pages that no record names.
- *
- * <p>Layout (xlogrecord.h of PostgreSQL 17 and 18; little endian, not aligned), behind the 24 bytes of the record's header:
- *
- * <pre>
- * block   id u8 (0 to 32), fork and flags u8, length of its data u16;
- *         with 0x10 an image: length u16, offset u16, info u8, and if info has 0x01 and one of 0x1c: u16;
- *         without 0x80: tablespace u32, database u32, relfilenumber u32, else those of the block before; block u32
- * 252     u32; 253: u16
- * 255     length of the main data u8; 254: u32; always last
- * </pre>
  */
 public final class WalBlocks {
 
-    private static final int RECORD_HEADER = 24;
+    private static final int RECORD_HEADER = BlockReferences.RECORD_HEADER;
     private static final int ALIGNMENT = 8;
-
-    private static final int LAST_BLOCK_ID = 32;
-    private static final int ID_TOPLEVEL_XID = 252;
-    private static final int ID_ORIGIN = 253;
-    private static final int FORK = 0x0F;
-    private static final int HAS_IMAGE = 0x10;
-    private static final int WILL_INIT = 0x40;
-    private static final int SAME_RELATION = 0x80;
-    private static final int IMAGE_HAS_HOLE = 0x01;
-    private static final int IMAGE_APPLIED = 0x02;
-    private static final int IMAGE_COMPRESSED = 0x1C;
 
     /** pg_default and pg_global. */
     private static final int DEFAULT_TABLESPACE = 1663;
@@ -61,10 +40,6 @@ public final class WalBlocks {
     private record Named(BitSet read, BitSet given) {}
 
     private final SortedMap<RelationFile, Named> found = new TreeMap<>();
-
-    private int tablespace;
-    private int database;
-    private int relation;
 
     /** The last one looked up: records name the same few relations again and again. */
     private RelationFile lastFile = new RelationFile(0, 0, RelationFile.Fork.MAIN, 0);
@@ -148,7 +123,7 @@ public final class WalBlocks {
             }
             ByteBuffer body = records.slice(begin + RECORD_HEADER, (int) length - RECORD_HEADER);
             try {
-                take(body.order(ByteOrder.LITTLE_ENDIAN));
+                BlockReferences.read(body.order(ByteOrder.LITTLE_ENDIAN), body.remaining(), this::take);
             } catch (BufferUnderflowException e) {
                 return false;
             }
@@ -157,45 +132,12 @@ public final class WalBlocks {
         return true;
     }
 
-    /** The data of the blocks, and the main data, follow all of these. */
-    private void take(ByteBuffer in) {
-        while (in.hasRemaining()) {
-            int id = Byte.toUnsignedInt(in.get());
-            if (id <= LAST_BLOCK_ID) {
-                takeBlock(in);
-            } else if (id == ID_TOPLEVEL_XID) {
-                in.getInt();
-            } else if (id == ID_ORIGIN) {
-                in.getShort();
-            } else {
-                return;
-            }
-        }
-    }
-
-    private void takeBlock(ByteBuffer in) {
-        int flags = Byte.toUnsignedInt(in.get());
-        in.getShort();
-        boolean given = (flags & WILL_INIT) != 0;
-        if ((flags & HAS_IMAGE) != 0) {
-            in.getInt();
-            int info = in.get();
-            given |= (info & IMAGE_APPLIED) != 0;
-            if ((info & IMAGE_HAS_HOLE) != 0 && (info & IMAGE_COMPRESSED) != 0) {
-                in.getShort();
-            }
-        }
-        if ((flags & SAME_RELATION) == 0) {
-            tablespace = in.getInt();
-            database = in.getInt();
-            relation = in.getInt();
-        }
-        int block = in.getInt();
+    private void take(int tablespace, int database, int relation, int fork, int block, boolean given) {
         boolean known = tablespace == DEFAULT_TABLESPACE || tablespace == GLOBAL_TABLESPACE;
-        if (known && (flags & FORK) <= RelationFile.Fork.LAST) {
+        if (known && fork <= RelationFile.Fork.LAST) {
             int segment = Integer.divideUnsigned(block, PresenceMap.SEGMENT_BLOCKS);
             int inSegment = Integer.remainderUnsigned(block, PresenceMap.SEGMENT_BLOCKS);
-            Named named = blocksOf(RelationFile.Fork.of(flags & FORK), segment);
+            Named named = blocksOf(tablespace == GLOBAL_TABLESPACE ? 0 : database, relation, RelationFile.Fork.of(fork), segment);
             if (given) {
                 named.given.set(inSegment);
             } else if (!named.given.get(inSegment)) {
@@ -204,14 +146,13 @@ public final class WalBlocks {
         }
     }
 
-    private Named blocksOf(RelationFile.Fork fork, int segment) {
-        int in = tablespace == GLOBAL_TABLESPACE ? 0 : database;
+    private Named blocksOf(int database, int relation, RelationFile.Fork fork, int segment) {
         boolean same = lastFile.relation() == relation
-                && lastFile.database() == in
+                && lastFile.database() == database
                 && lastFile.fork() == fork
                 && lastFile.segment() == segment;
         if (!same) {
-            lastFile = new RelationFile(in, relation, fork, segment);
+            lastFile = new RelationFile(database, relation, fork, segment);
             lastBlocks = found.computeIfAbsent(lastFile, file -> new Named(new BitSet(), new BitSet()));
         }
         return lastBlocks;

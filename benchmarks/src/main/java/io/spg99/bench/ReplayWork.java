@@ -342,7 +342,7 @@ final class ReplayWork {
         System.out.printf("  %.1f MB of WAL were in no snapshot%n", bytes / 1e6);
     }
 
-    private void print(String row, String side, ReplayCost cost) {
+    private void print(String row, String side, ReplayFigures cost) {
         print(row, side, cost.describe(), cost.cpuMicrosPerBlock());
     }
 

@@ -181,7 +181,7 @@ final class SnapshotWatch implements AutoCloseable {
     }
 
     /** Reads the WAL of the counted snapshots from the archive. */
-    ReplayCost cost() throws IOException {
+    ReplayFigures cost() throws IOException {
         Manifest newest = new SnapshotStore(objects, timeline).newest().orElseThrow();
         int segmentSize = newest.segmentSize();
         WalArchive archive = new WalArchive(objects, timeline, segmentSize);
@@ -191,7 +191,7 @@ final class SnapshotWatch implements AutoCloseable {
         WalRecordWalker walker =
                 WalRecordWalker.withListener(newest.systemIdentifier(), segmentSize, history, first.snapshot(), blocks);
         archive.read(base, history, first.snapshot(), last.snapshot(), walker::accept);
-        return new ReplayCost(
+        return new ReplayFigures(
                 replayedBytes(),
                 blocks.count(),
                 Duration.ofNanos(busyNanos),

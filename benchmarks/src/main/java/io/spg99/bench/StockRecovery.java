@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  *
  * @param away the time from the crash to the first row
  */
-record StockRecovery(Duration away, ReplayCost replay) {
+record StockRecovery(Duration away, ReplayFigures replay) {
 
     /**
      * Recovery removes the WAL, so its blocks are counted before the restart. That time does not count.
@@ -40,7 +40,7 @@ record StockRecovery(Duration away, ReplayCost replay) {
         CommonSteps.executeAndClose(server.connect(), firstRow);
         Duration away = Duration.ofNanos(down + System.nanoTime() - started);
         Duration cpu = Duration.ofNanos(ProcessorTime.of(HeavyWork.processes(server)));
-        return new StockRecovery(away, new ReplayCost(walBytes, blocks.count(), recovery, cpu));
+        return new StockRecovery(away, new ReplayFigures(walBytes, blocks.count(), recovery, cpu));
     }
 
     /** Returns the number of bytes from the redo point to the end of the WAL. */

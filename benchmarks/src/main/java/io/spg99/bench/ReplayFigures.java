@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param blocks as {@link ChangedBlocks} counts them
  */
-record ReplayCost(long walBytes, long blocks, Duration time, Duration cpu) {
+record ReplayFigures(long walBytes, long blocks, Duration time, Duration cpu) {
 
     double cpuMicrosPerBlock() {
         return cpu.toNanos() / 1e3 / Math.max(blocks, 1);

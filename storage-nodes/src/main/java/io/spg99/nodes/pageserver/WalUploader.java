@@ -97,9 +97,7 @@ public final class WalUploader {
      */
     public void archive(TimelineBase base, WalHistory history, Lsn end, List<WalSource> sources) throws IOException {
         WalArchive archive = archiveOf(base);
-        WalSupplier wal = (from, to, sink) -> archive.fetch(fetch(base), sources, history, from, to, sink);
-        timeline(base).served = Optional.of(
-                new Served(history, (from, to, sink) -> fetch(base).fetch(sources, history, from, to, sink)));
+        WalSupplier wal = (from, to, sink) -> archive.fetch(fetch(base.timeline()), sources, history, from, to, sink);
         timeline(base).last = Optional.of(new Call(history, end, sources));
         try {
             archive(base, history, base.start(), end, wal);
@@ -116,16 +114,16 @@ public final class WalUploader {
         }
     }
 
-    private WalFetch fetch(TimelineBase base) {
-        return new WalFetch(base.timeline(), identity, "archiver");
+    private WalFetch fetch(TimelineId id) {
+        return new WalFetch(id, identity, "archiver");
     }
 
     /** The lineage of a timeline, and the WAL that its Safekeepers still have. */
     public record Served(WalHistory history, WalSupplier wal) {}
 
     /** Returns where the last call for this timeline got its WAL. It is empty if this node has had none. */
-    public synchronized Optional<Served> served(TimelineId id) {
-        return Optional.ofNullable(timelines.get(id)).flatMap(timeline -> timeline.served);
+    public Optional<Served> served(TimelineId id) {
+        return lastArchived(id).map(call -> new Served(call.history(), (from, to, sink) -> fetch(id).fetch(call.sources(), call.history(), from, to, sink)));
     }
 
     /** The arguments of a call of {@link #archive(TimelineBase, WalHistory, Lsn, List)}. */
@@ -180,7 +178,6 @@ public final class WalUploader {
 
         private final AtomicLong growth = new AtomicLong();
         private final ArchiveWriter writer;
-        private volatile Optional<Served> served = Optional.empty();
         private volatile Optional<Call> last = Optional.empty();
 
         Timeline(TimelineBase base) {

@@ -1,5 +1,7 @@
 package io.spg99.cluster.node;
 
+import io.spg99.nodes.pageserver.PageserverSettings;
+import io.spg99.nodes.pageserver.Pageserver;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.health.HealthSettings;
@@ -175,8 +177,8 @@ public final class Computes {
             compute.setDefault(parts[0], parts[1]);
         }
         long machine = MachineMemory.ofThisProcess();
-        CapacitySettings capacity =
-                CapacitySettings.from(config, machine, member.roles().contains(Role.PAGESERVER));
+        long replays = member.roles().contains(Role.PAGESERVER) ? Pageserver.replayMemory(PageserverSettings.defaults()) : 0;
+        CapacitySettings capacity = CapacitySettings.from(config, machine, replays);
         if (capacity.size() < CapacitySettings.LEAST_SIZE) {
             throw new UserError(
                     "PostgreSQL servers would get only %d bytes of memory, and need at least %d MiB: set spg99.compute.memory with a unit, as in 8GiB, or use a larger machine"

@@ -22,19 +22,26 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     /** This is for the JVM beside its heap: compiled code, classes, stacks and network buffers. */
     private static final long JVM_BYTES = 512L << 20;
 
-    /** This is for the servers that replay WAL into snapshots and branches. */
+    /** Earlier releases reserved this for the servers that replay WAL into snapshots and branches. */
     private static final long PAGESERVER_BYTES = 512L << 20;
+
+    /** Reserves too little for a busy Pageserver. Use {@link #from(Config, long, long)}. */
+    @Deprecated
+    public static CapacitySettings from(Config root, long machine, boolean hasPageserver) {
+        return from(root, machine, hasPageserver ? PAGESERVER_BYTES : 0);
+    }
 
     /**
      * Reads {@code spg99.compute}.
      *
      * @param machine the bytes that {@link MachineMemory} has found
+     * @param replays the bytes that a Pageserver on the same node needs for its servers
      */
-    public static CapacitySettings from(Config root, long machine, boolean hasPageserver) {
+    public static CapacitySettings from(Config root, long machine, long replays) {
         Config config = root.getConfig("spg99.compute");
         long chosen = config.getBytes("memory");
         return new CapacitySettings(
-                chosen > 0 ? chosen : sizeFor(machine, Runtime.getRuntime().maxMemory(), hasPageserver),
+                chosen > 0 ? chosen : sizeFor(machine, Runtime.getRuntime().maxMemory(), replays),
                 config.getBoolean("reserve-profiles"),
                 config.getDuration("early-sleep-after"));
     }
@@ -53,9 +60,9 @@ public record CapacitySettings(long size, boolean reservesProfiles, Duration ear
     }
 
     /** The heap is seldom full, so even a machine that is hardly larger than the heap runs a few databases. */
-    static long sizeFor(long machine, long heap, boolean hasPageserver) {
+    static long sizeFor(long machine, long heap, long replays) {
         long kernel = machine / 20;
-        return Math.max(machine / 3, machine - kernel - heap - JVM_BYTES - (hasPageserver ? PAGESERVER_BYTES : 0));
+        return Math.max(machine / 3, machine - kernel - heap - JVM_BYTES - replays);
     }
 
     /** Returns how much room a server needs to be admitted. */

@@ -60,8 +60,8 @@ class MachineMemoryTest {
 
     @Test
     void serversGetWhatTheNodeLeavesButAtLeastAThird() {
-        assertEquals(17 * GIB + GIB / 2, CapacitySettings.sizeFor(20 * GIB, GIB, false));
-        assertEquals(17 * GIB, CapacitySettings.sizeFor(20 * GIB, GIB, true));
-        assertEquals(GIB / 2, CapacitySettings.sizeFor(3 * GIB / 2, GIB, true));
+        assertEquals(17 * GIB + GIB / 2, CapacitySettings.sizeFor(20 * GIB, GIB, 0));
+        assertEquals(17 * GIB, CapacitySettings.sizeFor(20 * GIB, GIB, GIB / 2));
+        assertEquals(GIB / 2, CapacitySettings.sizeFor(3 * GIB / 2, GIB, GIB / 2));
     }
 }

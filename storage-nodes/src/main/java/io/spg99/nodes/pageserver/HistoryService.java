@@ -54,6 +54,10 @@ public final class HistoryService extends AbstractBehavior<HistoryCommand> {
     private static final int READERS = 8;
     private static final int COLLECTORS = 2;
     private static final int INSPECTORS = 2;
+
+    /** The replays that {@link SharedReplays} does not limit: those of preparations, of repairs and of the scrubber. */
+    static final int MOST_SERVERS = PREPARERS + INSPECTORS + 1;
+
     private static final int MOST_WAITING = 100_000;
     private static final Duration SWEEP_INTERVAL = Duration.ofMinutes(5);
 

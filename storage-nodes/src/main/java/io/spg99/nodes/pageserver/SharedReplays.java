@@ -35,6 +35,11 @@ import org.slf4j.LoggerFactory;
  */
 final class SharedReplays {
 
+    private static final int SERVERS_OF_A_KIND = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+
+    /** Those of branches, of moves and of trials. */
+    static final int MOST_SERVERS = 3 * SERVERS_OF_A_KIND;
+
     private static final Logger LOG = LoggerFactory.getLogger(SharedReplays.class);
 
     /** Each keeps a manifest, its logins and up to 1 MB of layers in memory. */
@@ -66,14 +71,13 @@ final class SharedReplays {
     }
 
     private final ObjectStore objects;
-    private final Semaphore servers =
-            new Semaphore(Math.max(2, Runtime.getRuntime().availableProcessors() / 2), true);
+    private final Semaphore servers = new Semaphore(SERVERS_OF_A_KIND, true);
 
     /** A move to another build can rebuild indexes for minutes, which must delay no branch. */
-    private final Semaphore moves = new Semaphore(servers.availablePermits(), true);
+    private final Semaphore moves = new Semaphore(SERVERS_OF_A_KIND, true);
 
     /** Trials and rehearsals take as long, and must not delay a move, whose database is closed. */
-    private final Semaphore trials = new Semaphore(servers.availablePermits(), true);
+    private final Semaphore trials = new Semaphore(SERVERS_OF_A_KIND, true);
 
     /** The least recently used one first. Guarded by this. */
     private final SequencedMap<Key, Moment> moments = new LinkedHashMap<>(16, 0.75f, true);

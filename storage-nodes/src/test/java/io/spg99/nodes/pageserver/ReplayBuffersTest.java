@@ -1,5 +1,7 @@
 package io.spg99.nodes.pageserver;
 
+import java.util.stream.Stream;
+import java.util.List;
 import static io.spg99.nodes.pageserver.ReplayBuffers.LARGE_MB;
 import static io.spg99.nodes.pageserver.ReplayBuffers.LONG_REPLAY_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -20,6 +22,20 @@ class ReplayBuffersTest {
         assertEquals(64, buffers.take(LONG_REPLAY_BYTES, 64).megabytes());
 
         first.release().run();
+        assertEquals(LARGE_MB, buffers.take(LONG_REPLAY_BYTES, 64).megabytes());
+    }
+
+    @Test
+    void givenAsManyReplaysAsANodeAllows_thenTheirBuffersFitIntoItsReserve() {
+        List<ReplayBuffers.Grant> grants = Stream.generate(() -> buffers.take(LONG_REPLAY_BYTES, 64)).limit(20).toList();
+
+        assertEquals(
+                List.of(LARGE_MB, 64, 64, 64, ReplayBuffers.LEAST_MB),
+                grants.stream().limit(5).map(ReplayBuffers.Grant::megabytes).toList());
+        assertEquals(
+                20 * ReplayBuffers.LEAST_MB + ReplayBuffers.SHARED_MB,
+                grants.stream().mapToInt(ReplayBuffers.Grant::megabytes).sum());
+        grants.forEach(grant -> grant.release().run());
         assertEquals(LARGE_MB, buffers.take(LONG_REPLAY_BYTES, 64).megabytes());
     }
 }

@@ -71,6 +71,7 @@ class KeptDirectoriesTest {
                         (name, first, count) -> new CompletableFuture<>(),
                         ReadThroughSettings.DEFAULT)) {
             agent.adopt(TABLE);
+            lease.directory().openBases(made, Map.of(TABLE, changed), lease.room()).close();
             lease.keep(room -> lease.directory().takeFrom(pgdata, agent, made, made, Map.of(TABLE, changed), room, 1));
             return lease.directory();
         }
@@ -90,6 +91,19 @@ class KeptDirectoriesTest {
 
         all.discard(snapshot(1, 0).timeline());
         assertEquals(0, directoriesOnDisk());
+        assertFalse(keep(all, snapshot(2, 0)).isEmpty());
+    }
+
+    @Test
+    void givenBasesThatTakeTheRoomOfAFile_thenTheyAreGivenUp() throws Exception {
+        KeptDirectories all = directories(2 * BYTES, Duration.ofDays(1));
+        keep(all, snapshot(1, 0));
+        assertEquals(2 * BYTES, all.bytes());
+        assertTrue(keep(all, snapshot(2, 0)).isEmpty());
+
+        keep(all, snapshot(1, 1));
+
+        assertEquals(BYTES, all.bytes());
         assertFalse(keep(all, snapshot(2, 0)).isEmpty());
     }
 

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two workers make each snapshot of one writer, in two buckets. One keeps its files, and all blocks must be equal. */
+/** Two workers make each snapshot of one writer, in two buckets. One keeps its files, and all layers must be equal. */
 @Slow
 class KeptFilesTest {
 
@@ -170,6 +170,34 @@ class KeptFilesTest {
     }
 
     @Test
+    void givenKeptBases_thenTheNextPatchesNeedNoStoredBlock() throws Exception {
+        update("t");
+        snapshotAndCompare();
+        update("t");
+        RedoJob job = nextJob();
+        bucket.readBytes.set(0);
+        otherBucket.readBytes.set(0);
+
+        assertTrue(keeping.advance(job).newest().orElseThrow().hasPatches());
+        fresh.advance(job);
+
+        // Without kept bases, the worker would still read half as much as the other one.
+        assertTrue(
+                4 * bucket.readBytes.get() < otherBucket.readBytes.get(),
+                "kept=" + bucket.readBytes + " empty=" + otherBucket.readBytes);
+        compare();
+    }
+
+    @Test
+    void givenASnapshotWithoutPatchesBetweenOthers_thenTheLayersAreEqual() throws Exception {
+        for (boolean next : new boolean[] {false, true, true}) {
+            patches = next;
+            update("t");
+            snapshotAndCompare();
+        }
+    }
+
+    @Test
     void givenTruncationsAndDroppedRelations_thenTheBlocksAreEqual() throws Exception {
         run(connection, "CREATE TABLE u (LIKE t) WITH (fillfactor = 20, autovacuum_enabled = off)", insert("u", 1));
         snapshotAndCompare();
@@ -290,6 +318,15 @@ class KeptFilesTest {
 
     private static void compare() throws IOException {
         assertEquals(checksums(otherBucket), checksums(bucket));
+        assertEquals(layers(otherBucket), layers(bucket));
+    }
+
+    /** A layer's name ends with the checksum of its bytes. */
+    private static List<String> layers(ObjectStore objects) throws IOException {
+        return new SnapshotStore(objects, writer.base.timeline())
+                .newest().orElseThrow().layers().stream()
+                        .map(layer -> layer.name().substring(layer.name().length() - 2 * Integer.BYTES))
+                        .toList();
     }
 
     private static Map<String, Long> checksums(ObjectStore objects) throws IOException {
@@ -321,6 +358,7 @@ class KeptFilesTest {
 
     private static Path largestKeptFile() throws IOException {
         return keptFiles().stream()
+                .filter(file -> !file.toString().endsWith(".bases"))
                 .max(Comparator.comparingLong(file -> file.toFile().length()))
                 .orElseThrow();
     }

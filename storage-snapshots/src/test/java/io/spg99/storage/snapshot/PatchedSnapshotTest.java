@@ -72,6 +72,48 @@ class PatchedSnapshotTest {
     private Manifest newest = new Manifest(
             ManifestCodecTest.TIMELINE, 1, 4 << 20, "image", 2, Lsn.ZERO, Lsn.ZERO, 0, List.of(), List.of(), List.of());
 
+    private BaseCache cache = BaseCache.NONE;
+
+    /** Keeps every base that it gets. A wrong one makes a patch that cannot be read. */
+    private static final class RememberedBases implements BaseCache {
+
+        private final Map<String, Map<Integer, byte[]>> files = new HashMap<>();
+        private int hits;
+
+        private Map<Integer, byte[]> of(String path) {
+            return files.computeIfAbsent(path, absent -> new HashMap<>());
+        }
+
+        @Override
+        public synchronized boolean read(String path, int block, byte[] into) {
+            // Every third block is fetched, so that the patches of a file come from both sources.
+            byte[] base = block % 3 == 0 ? null : of(path).get(block);
+            if (base != null) {
+                System.arraycopy(base, 0, into, 0, Blocks.SIZE);
+                hits++;
+            }
+            return base != null;
+        }
+
+        @Override
+        public void offer(String path, int block, byte[] bytes, int offset) {
+            replace(path, block, bytes, offset);
+        }
+
+        @Override
+        public synchronized void invalidate(String path, int blocks, BitSet whole) {
+            of(path).keySet().removeIf(block -> block >= blocks || whole.get(block));
+        }
+
+        @Override
+        public synchronized void replace(String path, int block, byte[] bytes, int offset) {
+            // The odd blocks stay unknown.
+            if (block % 2 == 0) {
+                of(path).put(block, Arrays.copyOfRange(bytes, offset, offset + Blocks.SIZE));
+            }
+        }
+    }
+
     @BeforeEach
     void makeDirectory() throws IOException {
         Files.createDirectories(root.resolve("base/5"));
@@ -133,7 +175,7 @@ class PatchedSnapshotTest {
         Manifest made = new SnapshotBuilder(
                         store,
                         new SnapshotReader(store, newest, root),
-                        new DirectoryChanges(root, List.of("base", "base/5"), files),
+                        new DirectoryChanges(root, List.of("base", "base/5"), files).with(BlockObserver.NONE, cache),
                         new SnapshotBuilder.Target(2, end, end, clock, random.nextLong(), format),
                         root.resolve("scratch"),
                         LIMITS)
@@ -177,6 +219,8 @@ class PatchedSnapshotTest {
 
     @Test
     void givenRandomChangesAndFormats_whenSnapshotsAreMadeAndCollected_thenTheirContentIsRight() throws Exception {
+        RememberedBases bases = new RememberedBases();
+        cache = bases;
         PATHS.forEach(path -> resize(path, 100));
         int withPatches = 0;
         for (int round = 1; round <= Rounds.of(300, 5000); round++) {
@@ -196,6 +240,7 @@ class PatchedSnapshotTest {
                 assertHoldsTheModel(made);
             }
         }
+        assertTrue(bases.hits > 100, "bases from the cache=" + bases.hits);
         assertTrue(withPatches > 200, "snapshots with patches=" + withPatches);
         assertEquals(List.of(root.resolve("base")), FileTree.children(root));
     }

@@ -10,9 +10,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -93,9 +91,18 @@ final class ReplayWork {
     }
 
     void fill() throws Exception {
-        List<PgBench> sides = new ArrayList<>(List.of(database.pgbench()));
-        stock.ifPresent(side -> sides.add(side.pgbench()));
-        step("filling the tables", () -> CommonSteps.forEach(sides, sides.size(), side -> side.fill(plan.scale())));
+        step("filling the tables", () -> {
+            fill(database.pgbench(), database);
+            if (stock.isPresent()) {
+                fill(stock.get().pgbench(), stock.get().parent());
+            }
+        });
+    }
+
+    private static void fill(PgBench pgbench, Parent parent) throws IOException, SQLException {
+        try (Connection connection = parent.connect()) {
+            PgBenchTables.fill(pgbench, connection, parent.accounts());
+        }
     }
 
     /** Measures the parts that need the scattered updates. */
@@ -137,8 +144,10 @@ final class ReplayWork {
         if (plan.has(Part.CRASH)) {
             print(CRASH, STOCK, recovery.away());
         }
+        // Like the scan after a wake, the first one after a recovery has empty buffers and must set hint bits.
+        Duration firstScan = scan(side.parent());
         if (plan.has(Part.SCAN)) {
-            print(SCAN, STOCK, scan(side.parent()));
+            print(SCAN, STOCK, firstScan);
         }
         if (plan.has(Part.BRANCH)) {
             long before = commits(side.parent());
@@ -160,6 +169,7 @@ final class ReplayWork {
             StockParent parent = stock.get().parent();
             parent.rest();
             printStockReplay(TPCB, crashStock(stock.get(), TPCB, () -> TpcbClients.start(parent, plan.clients())));
+            scan(parent);
             parent.rest();
         }
         long before = commits(database);
@@ -220,7 +230,6 @@ final class ReplayWork {
                 return StockRecovery.measure(side.server(), clients::close, FIRST_ROW.formatted(1));
             });
             requireCommits(side.parent(), before + clients.commits());
-            scan(side.parent());
             return recovery;
         }
     }

@@ -1,7 +1,7 @@
 package io.spg99.bench;
 
-import io.spg99.storage.readthrough.BlockReferences;
 import io.spg99.nodes.safekeeper.log.WalRecordWalker;
+import io.spg99.storage.readthrough.BlockReferences;
 import io.spg99.storage.wal.Lsn;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

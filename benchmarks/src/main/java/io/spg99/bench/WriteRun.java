@@ -39,9 +39,21 @@ record WriteRun(WriteLoad load, int clients, Duration duration, Path directory) 
      * @param rate     rows a second
      * @param slowRate the rate that the slowest twentieth of the seconds does not exceed
      * @param stored   the growth of the bucket in bytes
+     * @param freed    the bytes of that which the thinning of old snapshots deletes
      */
     record Figures(
-            double rate, double slowRate, double cpuMicrosPerRow, long wal, long checkpoints, OptionalLong stored) {}
+            double rate,
+            double slowRate,
+            double cpuMicrosPerRow,
+            long wal,
+            long checkpoints,
+            OptionalLong stored,
+            long freed) {
+
+        Figures withFreed(long bytes) {
+            return new Figures(rate, slowRate, cpuMicrosPerRow, wal, checkpoints, stored, bytes);
+        }
+    }
 
     private record Counters(long cpuNanos, long wal, long checkpoints, long stored) {}
 
@@ -66,7 +78,8 @@ record WriteRun(WriteLoad load, int clients, Duration duration, Path directory) 
                 (after.cpuNanos() - before.cpuNanos()) / 1e3 / (transactions * WriteLoad.BATCH),
                 after.wal() - before.wal(),
                 after.checkpoints() - before.checkpoints(),
-                side.objects().isPresent() ? OptionalLong.of(after.stored() - before.stored()) : OptionalLong.empty());
+                side.objects().isPresent() ? OptionalLong.of(after.stored() - before.stored()) : OptionalLong.empty(),
+                0);
     }
 
     /**

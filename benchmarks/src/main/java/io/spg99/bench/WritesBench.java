@@ -2,9 +2,15 @@ package io.spg99.bench;
 
 import io.spg99.bench.WriteRun.Figures;
 import io.spg99.cluster.pki.PlatformPki;
+import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.storage.file.FileTree;
+import io.spg99.storage.object.LocalObjectStore;
+import io.spg99.storage.snapshot.SnapshotRetention;
+import io.spg99.storage.snapshot.SnapshotStore;
+import io.spg99.storage.wal.TimelineId;
 import io.spg99.tests.process.DevProcess;
 import io.spg99.tests.process.LocalPostgres;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -29,7 +35,7 @@ final class WritesBench extends Benchmark {
     private static final String OTHER_BUILD = "SPG99, other build";
     private static final String STOCK = "stock";
     private static final String WITH_STANDBYS = "stock, 3 standbys";
-    private static final String COLUMNS = "%-20s %9s %13s %13s %8s %12s %11s %13s%n";
+    private static final String COLUMNS = "%-20s %9s %13s %13s %8s %12s %11s %12s %13s%n";
 
     @Option(
             names = "--only",
@@ -60,8 +66,8 @@ final class WritesBench extends Benchmark {
     @Option(names = "--no-stock", description = "Leave out the stock servers.")
     private boolean noStock;
 
-    /** That of the profile. It is known after the first run, and the stock servers get the same. */
-    private String sharedBuffers = "";
+    /** @param sharedBuffers that of the profile, which the stock servers get too */
+    private record OfPlatform(Figures figures, String sharedBuffers) {}
 
     @Override
     void checkOptions() {
@@ -88,36 +94,50 @@ final class WritesBench extends Benchmark {
     private Map<String, Figures> measure(WriteRun run) throws Exception {
         Path data = run.directory().resolve("dev");
         Map<String, Figures> sides = new LinkedHashMap<>();
-        sides.put(OURS, onPlatform(run, OURS, DevProcess.start(data)));
+        OfPlatform ours = onPlatform(run, OURS, DevProcess.start(data));
+        sides.put(OURS, ours.figures());
         if (baseline.isPresent()) {
             DevProcess other = DevProcess.startOtherBuild(IdleNodes.classPath(baseline.get()), data);
-            sides.put(OTHER_BUILD, onPlatform(run, OTHER_BUILD, other));
+            sides.put(OTHER_BUILD, onPlatform(run, OTHER_BUILD, other).figures());
         }
         if (!noStock) {
-            sides.put(STOCK, onStock(run, STOCK));
-            sides.put(WITH_STANDBYS, onStock(run, WITH_STANDBYS));
+            sides.put(STOCK, onStock(run, STOCK, ours.sharedBuffers()));
+            sides.put(WITH_STANDBYS, onStock(run, WITH_STANDBYS, ours.sharedBuffers()));
         }
         return sides;
     }
 
     /** Stops the platform afterwards, and deletes its data. */
-    private Figures onPlatform(WriteRun run, String name, DevProcess dev) throws Exception {
+    private OfPlatform onPlatform(WriteRun run, String name, DevProcess dev) throws Exception {
+        Path objects = dev.data().resolve("objects");
         Figures figures;
+        String sharedBuffers;
+        TimelineId timeline;
         try (dev) {
+            timeline =
+                    new TimelineId(DemoStatus.of(dev).json().path("timeline_id").asText());
             PlatformParent database = new PlatformParent(dev, dev.get("database"), 0);
             database.change("{\"size\": \"%s\", \"autoscale\": false, \"idle_timeout\": \"never\"}".formatted(profile));
             dev.api().stop(dev.get("tenant"), dev.get("database"));
             sharedBuffers = HeavyWork.sharedBuffers(database);
             figures = run.measure(new WriteRun.Side(
-                    new PgBench(name, CommitBench.gateway(dev)),
-                    database::connect,
-                    Optional.of(dev.data().resolve("objects"))));
+                    new PgBench(name, CommitBench.gateway(dev)), database::connect, Optional.of(objects)));
         }
+        long freed = thin(objects, timeline);
         FileTree.delete(dev.data());
-        return figures;
+        return new OfPlatform(figures.withFreed(freed), sharedBuffers);
     }
 
-    private Figures onStock(WriteRun run, String name) throws Exception {
+    /** Deletes what the Pageserver would once all snapshots are old, and returns its size. */
+    private static long thin(Path objects, TimelineId timeline) throws IOException {
+        long before = DiskUsage.bytes(objects);
+        Duration retention = PageserverSettings.defaults().retention();
+        long later = System.currentTimeMillis() + retention.multipliedBy(2).toMillis();
+        SnapshotRetention.collect(new SnapshotStore(new LocalObjectStore(objects), timeline), later, retention);
+        return before - DiskUsage.bytes(objects);
+    }
+
+    private static Figures onStock(WriteRun run, String name, String sharedBuffers) throws Exception {
         Path directory = run.directory().resolve("stock");
         List<LocalPostgres> servers = new ArrayList<>();
         Figures figures;
@@ -145,6 +165,12 @@ final class WritesBench extends Benchmark {
         return figures;
     }
 
+    private static String storedPerWal(Figures run, long less) {
+        return run.stored().isPresent()
+                ? Ratio.text((double) (run.stored().getAsLong() - less), (double) run.wal())
+                : "-";
+    }
+
     private static void print(Map<String, Figures> sides) {
         System.out.printf(
                 COLUMNS,
@@ -155,6 +181,7 @@ final class WritesBench extends Benchmark {
                 "WAL MB",
                 "checkpoints",
                 "stored/WAL",
+                "thinned/WAL",
                 "SPG99 to it");
         double ours = sides.values().iterator().next().rate();
         sides.forEach((name, run) -> System.out.printf(
@@ -165,7 +192,8 @@ final class WritesBench extends Benchmark {
                 Math.round(run.cpuMicrosPerRow()),
                 Math.round(run.wal() / 1e6),
                 run.checkpoints(),
-                run.stored().isPresent() ? Ratio.text((double) run.stored().getAsLong(), (double) run.wal()) : "-",
+                storedPerWal(run, 0),
+                storedPerWal(run, run.freed()),
                 Ratio.text(ours, run.rate())));
     }
 }

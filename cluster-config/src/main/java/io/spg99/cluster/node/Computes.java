@@ -1,7 +1,5 @@
 package io.spg99.cluster.node;
 
-import io.spg99.nodes.pageserver.PageserverSettings;
-import io.spg99.nodes.pageserver.Pageserver;
 import com.typesafe.config.Config;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.spg99.cluster.health.HealthSettings;
@@ -17,6 +15,8 @@ import io.spg99.compute.image.BaseImages;
 import io.spg99.compute.image.ImageBuildException;
 import io.spg99.compute.image.ReadThroughCaches;
 import io.spg99.compute.image.SnapshotFiles;
+import io.spg99.nodes.pageserver.Pageserver;
+import io.spg99.nodes.pageserver.PageserverSettings;
 import io.spg99.settings.LibraryNames;
 import io.spg99.storage.confinement.Confinement;
 import io.spg99.storage.object.ObjectStore;
@@ -177,7 +177,8 @@ public final class Computes {
             compute.setDefault(parts[0], parts[1]);
         }
         long machine = MachineMemory.ofThisProcess();
-        long replays = member.roles().contains(Role.PAGESERVER) ? Pageserver.replayMemory(PageserverSettings.defaults()) : 0;
+        long replays =
+                member.roles().contains(Role.PAGESERVER) ? Pageserver.replayMemory(PageserverSettings.defaults()) : 0;
         CapacitySettings capacity = CapacitySettings.from(config, machine, replays);
         if (capacity.size() < CapacitySettings.LEAST_SIZE) {
             throw new UserError(

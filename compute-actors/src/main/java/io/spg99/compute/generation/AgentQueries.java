@@ -1,6 +1,5 @@
 package io.spg99.compute.generation;
 
-import java.util.OptionalInt;
 import io.spg99.compute.image.StartFiles;
 import io.spg99.compute.job.CronExtension;
 import io.spg99.compute.role.ServerRoles;
@@ -23,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

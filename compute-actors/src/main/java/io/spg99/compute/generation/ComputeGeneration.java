@@ -378,7 +378,8 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
 
     private void onProvisioned(StepResult.Provisioned provisioned) {
         provisioned.directory().held().ifPresent(server::watch);
-        monitor.onSnapshot(provisioned.directory().files().end(), Optional.empty());
+        monitor.onSnapshot(new GenerationCommand.SnapshotPublished(
+                provisioned.directory().files().end()));
         if (state != ENDING) {
             startup.onProvisioned(provisioned);
         }

@@ -1,10 +1,10 @@
 package io.spg99.compute.generation;
 
-import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.compute.ComputeMessage;
 import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.statement.RunningStatement;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.wal.Lsn;
 import java.time.Instant;
 import java.util.List;
@@ -38,7 +38,8 @@ public sealed interface GenerationCommand extends ComputeMessage {
      * @param progress present if the Pageserver makes progress. An earlier release takes any repetition for that
      * @param plan     comes with the progress, unless the writer must make many checkpoints
      */
-    record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan) implements GenerationCommand {
+    record SnapshotPublished(Lsn end, Optional<ReplayCost> progress, Optional<SnapshotPlan> plan)
+            implements GenerationCommand {
         public SnapshotPublished(Lsn end, Optional<ReplayCost> progress) {
             this(end, progress, Optional.empty());
         }

@@ -126,7 +126,14 @@ public sealed interface GenerationEvent extends ComputeMessage {
             Optional<Duration> recovery,
             Optional<Lsn> checkpoint)
             implements GenerationEvent {
-        public Load(int generation, Duration cpu, long memory, long misses, long evicted, boolean wantsSnapshot, Optional<Duration> recovery) {
+        public Load(
+                int generation,
+                Duration cpu,
+                long memory,
+                long misses,
+                long evicted,
+                boolean wantsSnapshot,
+                Optional<Duration> recovery) {
             this(generation, cpu, memory, misses, evicted, wantsSnapshot, recovery, Optional.empty());
         }
 

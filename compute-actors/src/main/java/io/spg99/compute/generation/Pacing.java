@@ -1,11 +1,11 @@
 package io.spg99.compute.generation;
 
-import java.util.Optional;
-import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.postgres.PgControl;
+import io.spg99.storage.wal.Lsn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,12 +1,11 @@
 package io.spg99.compute.generation;
 
-import java.util.OptionalInt;
-import io.spg99.storage.pageserver.SnapshotPlan;
 import com.typesafe.config.Config;
 import io.spg99.compute.generation.InternalCommand.Timer;
 import io.spg99.compute.log.LogLine;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.readthrough.ReadThroughFigures;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Reports a server's load, statistics and log to the generation's owner, and probes the server on request. Each sample
@@ -173,7 +173,8 @@ final class ServerMonitor {
                             cache.misses(),
                             sampled.evictedNearShare(),
                             wantsSnapshot,
-                            Optional.of(pace.lag().recovery()), pacing.checkpoint()));
+                            Optional.of(pace.lag().recovery()),
+                            pacing.checkpoint()));
         });
     }
 

@@ -1,9 +1,9 @@
 package io.spg99.compute.generation;
 
-import java.util.Optional;
-import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Decides how fast a writer may write, and when it needs a checkpoint or a snapshot, so that a recovery stays short. A
@@ -106,7 +106,9 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
 
     /** WAL that is slow to replay needs a snapshot before its size makes one due. */
     boolean needsSnapshot(Optional<SnapshotPlan> plan) {
-        return plan.filter(SnapshotPlan::running).isEmpty() && lag.beforeCheckpoint() > 0 && isWorthASnapshot(lag.secondsForWal());
+        return plan.filter(SnapshotPlan::running).isEmpty()
+                && lag.beforeCheckpoint() > 0
+                && isWorthASnapshot(lag.secondsForWal());
     }
 
     private boolean isWorthASnapshot(double seconds) {

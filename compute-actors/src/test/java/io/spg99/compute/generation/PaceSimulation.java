@@ -1,7 +1,7 @@
 package io.spg99.compute.generation;
 
-import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.wal.Lsn;
 import java.time.Duration;
 import java.time.Instant;

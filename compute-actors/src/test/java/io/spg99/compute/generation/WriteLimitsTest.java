@@ -1,7 +1,5 @@
 package io.spg99.compute.generation;
 
-import java.util.function.Consumer;
-import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.compute.testing.TestClients.ask;
 import static io.spg99.compute.testing.TestClients.run;
 import static io.spg99.testing.rules.Limits.HANG;
@@ -18,6 +16,7 @@ import io.spg99.compute.limit.WriteLimits;
 import io.spg99.compute.log.SlowedWrites;
 import io.spg99.storage.agent.AgentSession;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.safekeeper.WriterAddress;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Slow;
@@ -39,6 +38,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.junit.jupiter.api.AfterAll;
@@ -414,11 +414,14 @@ class WriteLimitsTest {
         Consumer<Optional<SnapshotPlan>> tell =
                 plan -> running.actor.tell(new GenerationCommand.SnapshotPublished(spaced.base.end(), cost, plan));
         String size = "SHOW max_wal_size";
-        try (Connection agent = AgentSession.open(running.configured().writer().socket().orElseThrow())) {
+        try (Connection agent =
+                AgentSession.open(running.configured().writer().socket().orElseThrow())) {
             String ofProfile = ask(agent, size);
             // PostgreSQL's own checkpoints come after 4 or 8 MB, so one more write may be needed to end the gap.
             await(() -> {
-                long before = Long.parseLong(ask(agent, "SELECT checkpoint_lsn - '%s' FROM pg_control_checkpoint()".formatted(spaced.base.end())));
+                long before = Long.parseLong(ask(
+                        agent,
+                        "SELECT checkpoint_lsn - '%s' FROM pg_control_checkpoint()".formatted(spaced.base.end())));
                 tell.accept(Optional.of(new SnapshotPlan(Math.max(before + 1, 9 << 20), true, false)));
                 run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 200000))");
                 return !ask(agent, size).equals(ofProfile);
@@ -433,7 +436,9 @@ class WriteLimitsTest {
         running.owner.fishForMessage(
                 HANG,
                 event -> event instanceof GenerationEvent.Load load
-                                && load.checkpoint().orElseThrow().isAfter(spaced.base.end().plus(9 << 20))
+                                && load.checkpoint()
+                                        .orElseThrow()
+                                        .isAfter(spaced.base.end().plus(9 << 20))
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
         assertTrue(running.stop().orderly());

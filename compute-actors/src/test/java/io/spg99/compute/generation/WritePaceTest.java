@@ -1,6 +1,5 @@
 package io.spg99.compute.generation;
 
-import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.compute.generation.PaceSimulation.BOUND;
 import static io.spg99.compute.generation.PaceSimulation.MIB;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.compute.generation.PaceSimulation.Seen;
 import io.spg99.compute.generation.PaceSimulation.Work;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.testing.rules.Seed;
 import java.time.Duration;

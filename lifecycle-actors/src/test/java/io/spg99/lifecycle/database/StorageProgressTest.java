@@ -1,6 +1,5 @@
 package io.spg99.lifecycle.database;
 
-import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.testing.rules.Limits.HANG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,6 +9,7 @@ import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.wal.Lsn;
@@ -92,7 +92,8 @@ class StorageProgressTest {
     }
 
     private void reportCheckpoint(long at) {
-        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.empty(), Optional.of(new Lsn(at))));
+        world.report(
+                new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0, false, Optional.empty(), Optional.of(new Lsn(at))));
     }
 
     /** Returns the checkpoint that the Pageserver hears with this end of the WAL. */
@@ -140,7 +141,8 @@ class StorageProgressTest {
         assertEquals(
                 Optional.of(end),
                 world.pageserver.expectMessageClass(Advance.class).snapshot());
-        GenerationCommand progress = new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED), plan);
+        GenerationCommand progress =
+                new GenerationCommand.SnapshotPublished(end, Optional.of(ReplayCost.ASSUMED), plan);
         world.generation.fishForMessage(
                 HANG,
                 command -> command.equals(progress) ? FishingOutcomes.complete() : FishingOutcomes.continueAndIgnore());

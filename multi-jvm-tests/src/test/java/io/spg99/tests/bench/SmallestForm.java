@@ -168,8 +168,8 @@ enum SmallestForm {
             events, round 1, 0 s
             upserts, round 1, 0 s
             SPG99 # # # # #
-            stock # # # # # - #
-            stock, 3 standbys # # # # # - #
+            stock # # # # # - - #
+            stock, 3 standbys # # # # # - - #
             all tables had the right number of rows"""),
     REPLAY(
             Subject.COPIES,

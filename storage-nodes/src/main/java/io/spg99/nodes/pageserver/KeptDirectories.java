@@ -71,7 +71,8 @@ final class KeptDirectories {
         /** Returns the room that the limit and the disk leave at present. */
         KeptDirectory.Room room() {
             File disk = directories.root().toFile();
-            return new Share(this, Math.min(limit, DiskRoom.forCache(bytes() + disk.getUsableSpace(), disk.getTotalSpace())));
+            return new Share(
+                    this, Math.min(limit, DiskRoom.forCache(bytes() + disk.getUsableSpace(), disk.getTotalSpace())));
         }
 
         /** Fills the directory with as many files as there is room for, and keeps it for the next replay. */

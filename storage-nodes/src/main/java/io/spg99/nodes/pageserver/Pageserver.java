@@ -76,7 +76,8 @@ public final class Pageserver extends AbstractBehavior<PageserverCommand> {
 
     /** Returns the bytes of memory that the servers of all replays can take, if as many run as a node allows. */
     public static long replayMemory(PageserverSettings settings) {
-        return ReplayBuffers.mostBytes(2 * settings.workers() + SharedReplays.MOST_SERVERS + HistoryService.MOST_SERVERS);
+        return ReplayBuffers.mostBytes(
+                2 * settings.workers() + SharedReplays.MOST_SERVERS + HistoryService.MOST_SERVERS);
     }
 
     @Override

@@ -1,11 +1,9 @@
 package io.spg99.nodes.pageserver;
 
-import java.util.List;
-import java.util.Collections;
-import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
 import io.spg99.storage.wal.TimelineId;
@@ -13,7 +11,9 @@ import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -306,7 +306,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         long next = currentGap();
         SnapshotPlan plan = new SnapshotPlan(next, next > settings.walForSnapshot(), working.isPresent());
         latest.filter(advance -> advance.snapshot().isPresent())
-                .ifPresent(advance -> advance.replyTo().tell(new PageserverReply.Progress(timeline, told, advance.checkpoint().map(named -> plan))));
+                .ifPresent(advance -> advance.replyTo()
+                        .tell(new PageserverReply.Progress(
+                                timeline, told, advance.checkpoint().map(named -> plan))));
     }
 
     private long currentGap() {
@@ -333,7 +335,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         if (working.isPresent()) {
             return;
         }
-        boolean much = next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
+        boolean much =
+                next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
         boolean enough = next.checkpoint().map(last -> endsGap(last, next)).orElse(much);
         Duration age = much ? SnapshotSpacing.LONGEST_WAIT.plus(CHECKPOINT_TIME) : settings.mostAge();
         Instant now = clock.instant();
@@ -464,7 +467,10 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         failing = false;
         working = Optional.empty();
-        gap = done.result().cost().map(cost -> settings.spacing().gap(cost, replayCost)).orElse(settings.walForSnapshot());
+        gap = done.result()
+                .cost()
+                .map(cost -> settings.spacing().gap(cost, replayCost))
+                .orElse(settings.walForSnapshot());
         triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
         since = clock.instant();
         required = false;

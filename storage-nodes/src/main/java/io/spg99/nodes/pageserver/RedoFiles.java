@@ -1,11 +1,11 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
 import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.ReadThroughSettings;
+import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.SnapshotBlocks;
 import io.spg99.storage.snapshot.SnapshotReader;
@@ -46,7 +46,7 @@ record RedoFiles(
             RedoDirectories directories,
             ReadThroughSettings settings,
             Executor blocking,
- BaseCache bases)
+            BaseCache bases)
             throws IOException {
         DataDirectory directory = new DataDirectory(pgdata);
         DataDirectory.Content content = new DataDirectory(image).content();

@@ -224,8 +224,7 @@ public final class RedoWorker implements SnapshotMaker {
         return snapshot.map(Manifest::end).orElse(job.base().end());
     }
 
-    private record Advanced(
-            Optional<Manifest> newest, long archivedBytes, Optional<SnapshotCost> cost) {
+    private record Advanced(Optional<Manifest> newest, long archivedBytes, Optional<SnapshotCost> cost) {
 
         Advanced(Optional<Manifest> newest, long archivedBytes) {
             this(newest, archivedBytes, Optional.empty());
@@ -266,7 +265,8 @@ public final class RedoWorker implements SnapshotMaker {
             Manifest result;
             Map<RelationFile, BitSet> wanted = blocks.orElse(Map.of());
             try (KeptDirectories.Lease lease = kept.take(before);
-                    KeptBases.Use bases = lease.directory().openBases(before, patches && !job.ended() ? wanted : Map.of(), lease.room());
+                    KeptBases.Use bases = lease.directory()
+                            .openBases(before, patches && !job.ended() ? wanted : Map.of(), lease.room());
                     Replay replay = new Replay(replayer, reader, image)) {
                 replay.layFiles(job.base(), bases);
                 Map<RelationFile, BitSet> missing = replay.reuse(lease.directory(), wanted, threads(job));
@@ -289,7 +289,9 @@ public final class RedoWorker implements SnapshotMaker {
             times.ended("publish");
             log(before, result, times);
             return new Advanced(
-                    Optional.of(result), archived, blocks.map(changed -> SnapshotCost.of(walBytes, changed.values(), store.addedBytes())));
+                    Optional.of(result),
+                    archived,
+                    blocks.map(changed -> SnapshotCost.of(walBytes, changed.values(), store.addedBytes())));
         } finally {
             FileTree.delete(fetched);
         }

@@ -1,6 +1,5 @@
 package io.spg99.nodes.pageserver;
 
-import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.confinement.AllowedPaths;
 import io.spg99.storage.file.FileTree;
 import io.spg99.storage.postgres.OsUser;
@@ -14,6 +13,7 @@ import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughSettings;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.safekeeper.TimelineBase;
+import io.spg99.storage.snapshot.BaseCache;
 import io.spg99.storage.snapshot.BlockObserver;
 import io.spg99.storage.snapshot.DataDirectory;
 import io.spg99.storage.snapshot.Manifest;
@@ -144,7 +144,8 @@ final class Replay implements AutoCloseable {
     }
 
     /** Moves the files that the previous replay has left into place, and returns the wanted blocks that they lack. */
-    Map<RelationFile, BitSet> reuse(KeptDirectory kept, Map<RelationFile, BitSet> wanted, int threads) throws IOException {
+    Map<RelationFile, BitSet> reuse(KeptDirectory kept, Map<RelationFile, BitSet> wanted, int threads)
+            throws IOException {
         Optional<ReadThrough> agent = files().through();
         return agent.isPresent() ? kept.moveInto(pgdata, agent.get(), wanted, threads) : wanted;
     }
@@ -296,7 +297,8 @@ final class Replay implements AutoCloseable {
     }
 
     /** Moves files out for the next replay. See {@link KeptDirectory#takeFrom}. */
-    void leave(KeptDirectory kept, Manifest made, Map<RelationFile, BitSet> wanted, KeptDirectory.Room room, int threads)
+    void leave(
+            KeptDirectory kept, Manifest made, Map<RelationFile, BitSet> wanted, KeptDirectory.Room room, int threads)
             throws IOException {
         Optional<ReadThrough> agent = files().through();
         if (agent.isPresent()) {

@@ -1,6 +1,5 @@
 package io.spg99.nodes.pageserver;
 
-import java.util.function.Consumer;
 import io.spg99.nodes.pageserver.prepare.Preparer;
 import io.spg99.storage.history.SealRefusedException;
 import io.spg99.storage.history.SealRequest;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +52,8 @@ public final class Sealer {
     /** The timelines that are being made. Attempts for one timeline would share directories, so they take turns. */
     private final Map<TimelineId, CompletableFuture<Void>> running = new ConcurrentHashMap<>();
 
-    private Sealer(Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer, Consumer<TimelineId> onDamage) {
+    private Sealer(
+            Replayer replayer, ObjectStore objects, Clock clock, Preparer preparer, Consumer<TimelineId> onDamage) {
         this.replayer = replayer;
         this.objects = objects;
         this.replays = new SharedReplays(objects);
@@ -76,7 +77,11 @@ public final class Sealer {
             Clock clock)
             throws IOException {
         return new Sealer(
-                Replayer.open(binaries, user, images, library, directory, settings), objects, clock, Preparer.NONE, timeline -> {});
+                Replayer.open(binaries, user, images, library, directory, settings),
+                objects,
+                clock,
+                Preparer.NONE,
+                timeline -> {});
     }
 
     /** Returns a sealer that also makes masked and schema-only branches. Use it instead of this one. */

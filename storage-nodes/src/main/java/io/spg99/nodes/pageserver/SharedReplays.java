@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
  */
 final class SharedReplays {
 
-    private static final int SERVERS_OF_A_KIND = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+    private static final int SERVERS_OF_A_KIND =
+            Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
 
     /** Those of branches, of moves and of trials. */
     static final int MOST_SERVERS = 3 * SERVERS_OF_A_KIND;

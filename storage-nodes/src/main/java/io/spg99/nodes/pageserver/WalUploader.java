@@ -123,7 +123,10 @@ public final class WalUploader {
 
     /** Returns where the last call for this timeline got its WAL. It is empty if this node has had none. */
     public Optional<Served> served(TimelineId id) {
-        return lastArchived(id).map(call -> new Served(call.history(), (from, to, sink) -> fetch(id).fetch(call.sources(), call.history(), from, to, sink)));
+        return lastArchived(id)
+                .map(call -> new Served(
+                        call.history(),
+                        (from, to, sink) -> fetch(id).fetch(call.sources(), call.history(), from, to, sink)));
     }
 
     /** The arguments of a call of {@link #archive(TimelineBase, WalHistory, Lsn, List)}. */

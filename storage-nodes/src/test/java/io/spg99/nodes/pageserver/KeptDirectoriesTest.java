@@ -71,7 +71,9 @@ class KeptDirectoriesTest {
                         (name, first, count) -> new CompletableFuture<>(),
                         ReadThroughSettings.DEFAULT)) {
             agent.adopt(TABLE);
-            lease.directory().openBases(made, Map.of(TABLE, changed), lease.room()).close();
+            lease.directory()
+                    .openBases(made, Map.of(TABLE, changed), lease.room())
+                    .close();
             lease.keep(room -> lease.directory().takeFrom(pgdata, agent, made, made, Map.of(TABLE, changed), room, 1));
             return lease.directory();
         }

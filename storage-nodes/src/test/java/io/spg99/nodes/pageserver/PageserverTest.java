@@ -1,10 +1,5 @@
 package io.spg99.nodes.pageserver;
 
-import java.util.concurrent.atomic.AtomicReference;
-import java.time.ZoneOffset;
-import java.time.InstantSource;
-import java.time.Instant;
-import io.spg99.storage.pageserver.SnapshotPlan;
 import static io.spg99.testing.rules.Limits.HANG;
 import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -15,6 +10,7 @@ import io.spg99.storage.StorageMessage;
 import io.spg99.storage.pageserver.PageserverCommand;
 import io.spg99.storage.pageserver.PageserverReply;
 import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.safekeeper.TimelineBase;
 import io.spg99.storage.snapshot.Manifest;
 import io.spg99.storage.wal.Lsn;
@@ -23,6 +19,9 @@ import io.spg99.storage.wal.WalHistory;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +33,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ActorIdentity;
 import org.apache.pekko.actor.Identify;
@@ -377,7 +377,10 @@ class PageserverTest {
                         .deserialize(serialization.serialize(read).get(), serializer, PreviousAdvance.class.getName())
                         .get());
         KIT.serializationTestKit()
-                .verifySerialization(new PageserverReply.Progress(BASE.timeline(), ReplayCost.ASSUMED, Optional.of(new SnapshotPlan(1, true, true))), true);
+                .verifySerialization(
+                        new PageserverReply.Progress(
+                                BASE.timeline(), ReplayCost.ASSUMED, Optional.of(new SnapshotPlan(1, true, true))),
+                        true);
     }
 
     /** Returns a Pageserver with a snapshot at 0x1001000, whose cost 16 MB of WAL pay for. */

@@ -1,11 +1,11 @@
 package io.spg99.nodes.pageserver;
 
-import java.util.stream.Stream;
-import java.util.List;
 import static io.spg99.nodes.pageserver.ReplayBuffers.LARGE_MB;
 import static io.spg99.nodes.pageserver.ReplayBuffers.LONG_REPLAY_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ReplayBuffersTest {
@@ -27,7 +27,9 @@ class ReplayBuffersTest {
 
     @Test
     void givenAsManyReplaysAsANodeAllows_thenTheirBuffersFitIntoItsReserve() {
-        List<ReplayBuffers.Grant> grants = Stream.generate(() -> buffers.take(LONG_REPLAY_BYTES, 64)).limit(20).toList();
+        List<ReplayBuffers.Grant> grants = Stream.generate(() -> buffers.take(LONG_REPLAY_BYTES, 64))
+                .limit(20)
+                .toList();
 
         assertEquals(
                 List.of(LARGE_MB, 64, 64, 64, ReplayBuffers.LEAST_MB),

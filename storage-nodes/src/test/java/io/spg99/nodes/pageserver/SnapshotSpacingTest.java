@@ -54,7 +54,8 @@ class SnapshotSpacingTest {
         file.set(100);
         file.set(109);
         assertEquals(
-                new SnapshotCost(7, 4 * 3400, 20 * 8192), SnapshotCost.of(7, List.of(file, new BitSet(), file), 4 * 3400));
+                new SnapshotCost(7, 4 * 3400, 20 * 8192),
+                SnapshotCost.of(7, List.of(file, new BitSet(), file), 4 * 3400));
     }
 
     @Test

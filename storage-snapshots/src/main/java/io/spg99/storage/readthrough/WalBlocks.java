@@ -137,7 +137,8 @@ public final class WalBlocks {
         if (known && fork <= RelationFile.Fork.LAST) {
             int segment = Integer.divideUnsigned(block, PresenceMap.SEGMENT_BLOCKS);
             int inSegment = Integer.remainderUnsigned(block, PresenceMap.SEGMENT_BLOCKS);
-            Named named = blocksOf(tablespace == GLOBAL_TABLESPACE ? 0 : database, relation, RelationFile.Fork.of(fork), segment);
+            Named named = blocksOf(
+                    tablespace == GLOBAL_TABLESPACE ? 0 : database, relation, RelationFile.Fork.of(fork), segment);
             if (given) {
                 named.given.set(inSegment);
             } else if (!named.given.get(inSegment)) {

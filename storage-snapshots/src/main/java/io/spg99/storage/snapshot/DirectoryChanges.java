@@ -25,7 +25,8 @@ import java.util.TreeMap;
  * @param root  the data directory, which has the content of the written blocks
  * @param files all files, in the order of their paths
  */
-record DirectoryChanges(Path root, List<String> directories, List<FileChange> files, BlockObserver observer, BaseCache bases) {
+record DirectoryChanges(
+        Path root, List<String> directories, List<FileChange> files, BlockObserver observer, BaseCache bases) {
 
     DirectoryChanges(Path root, List<String> directories, List<FileChange> files) {
         this(root, directories, files, BlockObserver.NONE, BaseCache.NONE);

@@ -31,8 +31,7 @@ final class FileRewrite {
         BitSet written = file.written();
         int next = 0;
         if (!written.isEmpty()) {
-            try (FileChannel channel =
-                    FileChannel.open(changes.root().resolve(path), StandardOpenOption.READ)) {
+            try (FileChannel channel = FileChannel.open(changes.root().resolve(path), StandardOpenOption.READ)) {
                 byte[] bytes = new byte[Math.min(BLOCKS_AT_ONCE, file.blocks()) * Blocks.SIZE];
                 for (int at = written.nextSetBit(0); at >= 0; at = written.nextSetBit(next)) {
                     carryOver(file.known(), next, at);

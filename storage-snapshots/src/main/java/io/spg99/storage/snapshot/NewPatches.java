@@ -1,6 +1,5 @@
 package io.spg99.storage.snapshot;
 
-import java.util.Comparator;
 import io.spg99.storage.patch.PatchEncoder;
 import io.spg99.storage.patch.PatchQueue;
 import io.spg99.storage.readthrough.RelationFile;
@@ -13,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

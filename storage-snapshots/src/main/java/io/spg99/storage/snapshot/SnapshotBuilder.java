@@ -53,7 +53,14 @@ public final class SnapshotBuilder {
      * @param threads how many make patches and compress at once; the result is the same for any number
      */
     public record Target(
-            int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts, int threads) {
+            int generation,
+            Lsn redo,
+            Lsn end,
+            Clock clock,
+            long random,
+            ManifestFormat format,
+            boolean compacts,
+            int threads) {
 
         public Target(
                 int generation, Lsn redo, Lsn end, Clock clock, long random, ManifestFormat format, boolean compacts) {

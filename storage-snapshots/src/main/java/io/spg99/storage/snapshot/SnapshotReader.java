@@ -232,7 +232,8 @@ public final class SnapshotReader {
     }
 
     /** Returns the patches that the result still needs. */
-    private PatchRead fetchBases(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan) throws IOException {
+    private PatchRead fetchBases(List<FilePart> parts, byte[] result, int keepUpTo, boolean isOfScan)
+            throws IOException {
         ScatteredRead scattered = new ScatteredRead(store.objects(), layers, result, isOfScan);
         PatchRead patches = new PatchRead(scattered);
         locate(parts, (file, run, offset, arePatches) -> {

@@ -180,7 +180,9 @@ public final class StorageProgress {
     /** Does the same without a plan. */
     @Deprecated
     public void onProgress(Existing database, ReplayCost cost) {
-        onProgress(database, new PageserverReply.Progress(database.made().timeline().timeline(), cost));
+        onProgress(
+                database,
+                new PageserverReply.Progress(database.made().timeline().timeline(), cost));
     }
 
     public void onLoad(GenerationEvent.Load load) {
@@ -191,10 +193,12 @@ public final class StorageProgress {
     public void onLoad(Existing database, GenerationEvent.Load load) {
         Optional<Lsn> before = plannedCheckpoint(database);
         onLoad(load);
-        Lsn least = snapshotEnd(database).plus(actor.services().historyServices().lags().walForSnapshot());
+        Lsn least = snapshotEnd(database)
+                .plus(actor.services().historyServices().lags().walForSnapshot());
         plannedCheckpoint(database)
                 .filter(checkpoint -> !before.equals(Optional.of(checkpoint)) && !checkpoint.isBefore(least))
-                .filter(checkpoint -> checkpoint.isBefore(lastAdvance.orElseThrow().end()))
+                .filter(checkpoint ->
+                        checkpoint.isBefore(lastAdvance.orElseThrow().end()))
                 .ifPresent(checkpoint -> tellPageserver(database));
     }
 
@@ -306,7 +310,7 @@ public final class StorageProgress {
                 database.lifecycle() == Lifecycle.BOOTING,
                 pageserverReplies,
                 Optional.of(snapshotEnd(database)),
-plannedCheckpoint(database))));
+                plannedCheckpoint(database))));
         told = owner;
         actor.timers().start(Timer.CHECK_PAGESERVER, CHECK_INTERVAL);
     }

@@ -129,6 +129,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     /** Stands in for {@link #triedUpTo} while that is zero, as after a restart of the Pageserver during a load. */
     private Lsn firstTold = Lsn.ZERO;
 
+    private ReportedCheckpoints checkpoints = ReportedCheckpoints.NONE;
+
     /** The bytes of WAL that pay for the next snapshot. */
     private long gap;
 
@@ -260,6 +262,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                 since = clock.instant();
             }
             latest = Optional.of(advance);
+            checkpoints = advance.checkpoint()
+                    .map(last -> checkpoints.after(last, advance.end()))
+                    .orElse(ReportedCheckpoints.NONE);
         }
         plan(anew);
         if (!advance.over() && !advance.booting() && isAdvancing()) {
@@ -316,9 +321,9 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
     }
 
     /** Returns whether a checkpoint that no worker has seen lies beyond the gap, and two Safekeepers have it. */
-    private boolean endsGap(Lsn checkpoint, PageserverCommand.Advance advance) {
-        return checkpoint.isBefore(advance.end())
-                && !checkpoint.isBefore(Lsn.max(triedUpTo, snapshotEnd(advance).plus(currentGap())));
+    private boolean endsGap(PageserverCommand.Advance advance) {
+        Lsn least = Lsn.max(triedUpTo, snapshotEnd(advance).plus(currentGap()));
+        return !checkpoints.usable().isBefore(least);
     }
 
     /**
@@ -337,7 +342,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         boolean much =
                 next.end().minus(triedUpTo.equals(Lsn.ZERO) ? firstTold : triedUpTo) >= settings.walForSnapshot();
-        boolean enough = next.checkpoint().map(last -> endsGap(last, next)).orElse(much);
+        boolean enough = next.checkpoint().isPresent() ? endsGap(next) : much;
         Duration age = much ? SnapshotSpacing.LONGEST_WAIT.plus(CHECKPOINT_TIME) : settings.mostAge();
         Instant now = clock.instant();
         boolean soon = required || enough;

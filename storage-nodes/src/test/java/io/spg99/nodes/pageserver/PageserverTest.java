@@ -436,6 +436,18 @@ class PageserverTest {
     }
 
     @Test
+    void givenSafekeepersThatAlwaysLackTheLastCheckpoint_thenAnEarlierOneEndsTheGap() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        checkpointed(told, 0x3000000, 0x2000000);
+        checkpointed(told, 0x4000000, 0x2800000);
+        maker.none();
+
+        checkpointed(told, 0x5000000, 0x3000100);
+
+        assertEquals(new Lsn(0x3000100), maker.next().end());
+    }
+
+    @Test
     void givenALongGap_whenCommitsWait_thenTheSnapshotIsMadeAtOnce() throws Exception {
         ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
         checkpointed(told, 0x1400000, 0x1401000);

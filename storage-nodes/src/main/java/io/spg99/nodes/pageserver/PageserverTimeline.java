@@ -243,7 +243,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             askers.clear();
         }
         awaited = latest.filter(known -> known.end().equals(advance.end()) && !known.booting() && !advance.booting())
-                .filter(known -> known.checkpoint().equals(advance.checkpoint()))
+                .filter(known -> !bringsCheckpoint(advance, known))
                 .isPresent();
         boolean farAhead = advance.snapshot().isEmpty()
                 && working.filter(
@@ -271,6 +271,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
             reportProgress();
         }
         return this;
+    }
+
+    /** The database repeats a position to report a new checkpoint before it. Any other repetition is a request. */
+    private static boolean bringsCheckpoint(PageserverCommand.Advance advance, PageserverCommand.Advance known) {
+        Optional<Lsn> usable = advance.checkpoint().filter(last -> last.isBefore(advance.end()));
+        return usable.isPresent() && !usable.equals(known.checkpoint());
     }
 
     private Behavior<Message> onCatchUp(Pageserver.CatchUp seal) {

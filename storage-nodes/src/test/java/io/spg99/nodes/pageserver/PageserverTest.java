@@ -423,8 +423,9 @@ class PageserverTest {
         ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
         checkpointed(told, 0x2000000, 0x2000100);
         expectPlan(16 << 20, true);
-        checkpointed(told, 0x2000000, 0x2400000);
-        // The Safekeepers lack this checkpoint, and a report that has only a new one is no request.
+        // A report that only brings a new checkpoint is no request.
+        checkpointed(told, 0x2000080, 0x2000100);
+        // The Safekeepers lack this checkpoint.
         checkpointed(told, 0x2400000, 0x2400000);
         maker.none();
 
@@ -452,6 +453,14 @@ class PageserverTest {
         ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
         checkpointed(told, 0x1400000, 0x1401000);
         checkpointed(told, 0x1400000, 0x1401000);
+        assertFalse(maker.next().mayWait());
+    }
+
+    @Test
+    void givenAWriterThatGoesOnMakingCheckpoints_whenCommitsWait_thenTheSnapshotIsMadeAtOnce() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        checkpointed(told, 0x1800000, 0x1400000);
+        checkpointed(told, 0x2000000, 0x1400000);
         assertFalse(maker.next().mayWait());
     }
 

@@ -104,9 +104,12 @@ record WritePace(Duration timeBound, long lagBound, ReplayLag lag, int heldSampl
                 && usable + lag.afterCheckpoint() >= Math.max(plan.gap(), MUCH_WAL);
     }
 
-    /** WAL that is slow to replay needs a snapshot before its size makes one due. */
+    /**
+     * WAL that is slow to replay needs a snapshot before its size makes one due. A slowed writer also asks while one is
+     * running: it may write no WAL for seconds, and without the answers it would be released.
+     */
     boolean needsSnapshot(Optional<SnapshotPlan> plan) {
-        return plan.filter(SnapshotPlan::running).isEmpty()
+        return (plan.filter(SnapshotPlan::running).isEmpty() || rateForLarge() > 0)
                 && lag.beforeCheckpoint() > 0
                 && isWorthASnapshot(lag.secondsForWal());
     }

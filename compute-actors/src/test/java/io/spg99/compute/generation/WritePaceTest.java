@@ -57,6 +57,13 @@ class WritePaceTest {
     }
 
     @Test
+    void givenARunningSnapshot_thenOnlyASlowedWriterAsksForOne() {
+        Optional<SnapshotPlan> running = Optional.of(new SnapshotPlan(8 * MIB, false, true));
+        assertFalse(atSeconds(29).needsSnapshot(running));
+        assertTrue(atSeconds(31).needsSnapshot(running));
+    }
+
+    @Test
     void givenAPlan_thenOnlyTheWalThatEndsItsGapGetsACheckpoint() {
         Optional<SnapshotPlan> idle = Optional.of(new SnapshotPlan(100 * MIB, true, false));
         assertFalse(cheap(0, 99).needsCheckpoint(idle));

@@ -22,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,18 +87,19 @@ record AgentQueries(RunDirectory run, StartFiles images, boolean countsStatement
         return failure.isEmpty();
     }
 
-    /**
-     * A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them.
-     *
-     * @param maxWalSizeMb a new distance between PostgreSQL's own checkpoints
-     */
-    void checkpoint(WriterAddress writer, OptionalInt maxWalSizeMb) throws SQLException {
+    /** Sets the distance between PostgreSQL's own checkpoints. It writes no WAL. */
+    void setMaxWalSize(WriterAddress writer, int megabytes) throws SQLException {
         try (Connection connection = AgentSession.open(socket(writer));
                 Statement statement = connection.createStatement()) {
-            if (maxWalSizeMb.isPresent()) {
-                statement.execute("ALTER SYSTEM SET max_wal_size = " + maxWalSizeMb.getAsInt());
-                statement.execute("SELECT pg_reload_conf()");
-            }
+            statement.execute("ALTER SYSTEM SET max_wal_size = " + megabytes);
+            statement.execute("SELECT pg_reload_conf()");
+        }
+    }
+
+    /** A snapshot can end at the checkpoint only when two Safekeepers have it, so this also waits briefly for them. */
+    void checkpoint(WriterAddress writer) throws SQLException {
+        try (Connection connection = AgentSession.open(socket(writer));
+                Statement statement = connection.createStatement()) {
             statement.execute("CHECKPOINT");
             statement.execute("""
                     DO $$

@@ -282,7 +282,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
             case FILES -> startup.recordPhase("files", took);
             case WAL -> onWalFetched(took);
             case TAKE_OVER -> startup.recordPhase("take_over", took);
-            case PROBE -> {}
+            case PROBE, SET_MAX_WAL_SIZE -> {}
             case CHECKPOINT -> monitor.onCheckpointEnded();
             case RELEASE_SESSIONS -> logins.onSessionsReleased();
             case STORE_SLOTS -> slots.onStored();
@@ -314,6 +314,7 @@ public final class ComputeGeneration extends AbstractBehavior<GenerationCommand>
                 onFatalStepFailed(step, reason);
             case SAMPLE, MEASURE -> {} // The next timer or request tries again.
             case CHECKPOINT -> monitor.onCheckpointFailed();
+            case SET_MAX_WAL_SIZE -> monitor.onMaxWalSizeFailed();
             case STATEMENTS -> statements.onPollFailed(reason);
             case READ_LOGINS, RELEASE_SESSIONS -> onLoginStepFailed(reason);
             case POLL_JOBS -> jobs.onPollFailed();

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * Reports a server's load, statistics and log to the generation's owner, and probes the server on request. Each sample
@@ -149,6 +148,7 @@ final class ServerMonitor {
         pacing = sampled.pacing();
         slowed.onSample(context.now(), pacing.waited()).ifPresent(this::log);
         usage = sampled.usage();
+        adjustMaxWalSize();
         WritePace pace = pacing.pace();
         // Beyond that bound a snapshot is due anyway, and the answers of an earlier release would count as progress.
         boolean cacheIsFull = !pace.isBeyondLagBound() && node.files().needsSnapshotAfter(spec, progress.snapshot());
@@ -189,17 +189,36 @@ final class ServerMonitor {
             return false;
         }
         WriterAddress address = server.address();
-        int wanted = maxWalSizeFor(spec.profile().maxWalSizeMb(), plan());
-        OptionalInt changed = wanted == maxWalSize ? OptionalInt.empty() : OptionalInt.of(wanted);
-        maxWalSize = wanted;
-        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address, changed));
+        context.steps().run(Step.CHECKPOINT, () -> node.queries().checkpoint(address));
         return true;
     }
 
-    /** PostgreSQL must not make checkpoints of its own within a long gap. Rounding avoids most changes of the setting. */
-    static int maxWalSizeFor(int ofProfile, Optional<SnapshotPlan> plan) {
-        long gapMb = plan.filter(SnapshotPlan::costly).map(SnapshotPlan::gap).orElse(0L) >> 20;
-        return gapMb <= ofProfile ? ofProfile : Math.clamp(4 * Long.highestOneBit(gapMb - 1), ofProfile, 1 << 20);
+    /** This cannot wait for the agent's next checkpoint, because PostgreSQL's own ones may make that needless. */
+    private void adjustMaxWalSize() {
+        int wanted = maxWalSizeFor(spec.profile().maxWalSizeMb(), maxWalSize, plan());
+        if (wanted != maxWalSize && context.canStart(Step.SET_MAX_WAL_SIZE)) {
+            WriterAddress address = server.address();
+            maxWalSize = wanted;
+            context.steps().run(Step.SET_MAX_WAL_SIZE, () -> node.queries().setMaxWalSize(address, wanted));
+        }
+    }
+
+    /** The next sample tries again. */
+    void onMaxWalSizeFailed() {
+        maxWalSize = 0;
+    }
+
+    /**
+     * PostgreSQL must not make checkpoints of its own within a long gap. Every process reads a change of the setting, so
+     * the value is rounded, and does not fall while snapshots are costly.
+     */
+    static int maxWalSizeFor(int ofProfile, int present, Optional<SnapshotPlan> plan) {
+        if (plan.filter(SnapshotPlan::costly).isEmpty()) {
+            return ofProfile;
+        }
+        int least = Math.max(ofProfile, present);
+        long gapMb = plan.orElseThrow().gap() >> 20;
+        return gapMb <= ofProfile ? least : Math.clamp(4 * Long.highestOneBit(gapMb - 1), least, 1 << 20);
     }
 
     /** A checkpoint that is running already is recent enough. */
@@ -217,7 +236,6 @@ final class ServerMonitor {
     /** The next sample tries again. */
     void onCheckpointFailed() {
         checkpointed = false;
-        maxWalSize = 0;
         onCheckpointEnded();
     }
 

@@ -22,6 +22,8 @@ enum Step {
     SAMPLE,
     /** Makes a checkpoint, at which a snapshot can end. */
     CHECKPOINT,
+    /** Changes the distance between PostgreSQL's own checkpoints. */
+    SET_MAX_WAL_SIZE,
     /** Checks that the server still answers. */
     PROBE("LOOK"),
     /** Reads the server's statistics. */

@@ -414,31 +414,33 @@ class WriteLimitsTest {
         Consumer<Optional<SnapshotPlan>> tell =
                 plan -> running.actor.tell(new GenerationCommand.SnapshotPublished(spaced.base.end(), cost, plan));
         String size = "SHOW max_wal_size";
+        Lsn gapEnd = spaced.base.end().plus(9 << 20);
+        String checkpointed = "SELECT checkpoint_lsn > '%s' FROM pg_control_checkpoint()".formatted(gapEnd);
         try (Connection agent =
                 AgentSession.open(running.configured().writer().socket().orElseThrow())) {
             String ofProfile = ask(agent, size);
-            // PostgreSQL's own checkpoints come after 4 or 8 MB, so one more write may be needed to end the gap.
+            // The agent has no reason for a checkpoint here.
             await(() -> {
-                long before = Long.parseLong(ask(
-                        agent,
-                        "SELECT checkpoint_lsn - '%s' FROM pg_control_checkpoint()".formatted(spaced.base.end())));
-                tell.accept(Optional.of(new SnapshotPlan(Math.max(before + 1, 9 << 20), true, false)));
-                run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 200000))");
-                return !ask(agent, size).equals(ofProfile);
+                tell.accept(Optional.of(new SnapshotPlan(100 << 20, true, false)));
+                return ask(agent, size).equals("256MB");
             });
+            run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 10 << 20))");
+            // PostgreSQL makes no checkpoint now, so this one is the agent's.
+            await(() -> {
+                tell.accept(Optional.of(new SnapshotPlan(9 << 20, true, false)));
+                return ask(agent, checkpointed).equals("t");
+            });
+            assertEquals("256MB", ask(agent, size));
 
             await(() -> {
                 tell.accept(Optional.empty());
-                run(agent, "SELECT pg_logical_emit_message(true, 'test', repeat('x', 200000))");
                 return ask(agent, size).equals(ofProfile);
             });
         }
         running.owner.fishForMessage(
                 HANG,
                 event -> event instanceof GenerationEvent.Load load
-                                && load.checkpoint()
-                                        .orElseThrow()
-                                        .isAfter(spaced.base.end().plus(9 << 20))
+                                && load.checkpoint().orElseThrow().isAfter(gapEnd)
                         ? FishingOutcomes.complete()
                         : FishingOutcomes.continueAndIgnore());
         assertTrue(running.stop().orderly());

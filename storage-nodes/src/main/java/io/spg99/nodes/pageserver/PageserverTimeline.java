@@ -314,8 +314,7 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
                         work.upTo().minus(work.from()), work.watch().worked()))
                 .orElse(replayCost);
         ReplayCost told = clock.instant().isBefore(costCurrentUntil) ? cost : cost.outdated();
-        long next = currentGap();
-        SnapshotPlan plan = new SnapshotPlan(next, next > settings.walForSnapshot(), working.isPresent());
+        SnapshotPlan plan = new SnapshotPlan(currentGap(), gap > settings.walForSnapshot(), working.isPresent());
         latest.filter(advance -> advance.snapshot().isPresent())
                 .ifPresent(advance -> advance.replyTo()
                         .tell(new PageserverReply.Progress(

@@ -495,7 +495,7 @@ class PageserverTest {
 
         now.set(Instant.EPOCH.plus(SnapshotSpacing.LONGEST_WAIT));
         checkpointed(told, 0x1001000, 0x1403000);
-        expectPlan(4 << 20, false);
+        expectPlan(4 << 20, true);
         checkpointed(told, 0x1403000, 0x1404000);
 
         assertEquals(new Lsn(0x1404000), maker.next().end());

@@ -309,6 +309,11 @@ public final class FileWalDisk implements WalDisk {
         return spares.freeSpace();
     }
 
+    @Override
+    public boolean isTight() {
+        return spares.isDiskTight();
+    }
+
     private Path path(Segment segment) {
         return directory.resolve(WalSegmentName.of(segment.generation(), segment.number(), segmentSize));
     }

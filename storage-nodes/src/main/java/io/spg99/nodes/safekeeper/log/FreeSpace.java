@@ -31,27 +31,50 @@ public final class FreeSpace {
     /** On a usual disk, the page cache has given way and health has warned long before this. */
     private static final long LOW_BYTES = 256L << 20;
 
+    /** A log stops only after two checkpoints, and a writer with a long gap between snapshots makes few of them. */
+    private static final long TIGHT_BYTES = 2L << 30;
+
     /** Every commit asks, so the answer is kept for a time in which a disk takes only a few megabytes. */
     private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private record Measured(Level level, long atNanos) {}
+    private record Measured(long freeBytes, long totalBytes, long atNanos) {
+
+        static Measured of(File directory, long now) {
+            return new Measured(directory.getUsableSpace(), directory.getTotalSpace(), now);
+        }
+    }
 
     private final File directory;
     private volatile Measured last;
 
     FreeSpace(Path directory) {
         this.directory = directory.toFile();
-        this.last = new Measured(measure(this.directory), System.nanoTime());
+        this.last = Measured.of(this.directory, System.nanoTime());
     }
 
     Level level() {
+        Measured known = fresh();
+        return Level.of(known.freeBytes(), known.totalBytes());
+    }
+
+    /** Returns whether writers must make frequent checkpoints, which begins long before {@link Level#LOW}. */
+    boolean isTight() {
+        Measured known = fresh();
+        return isTight(known.freeBytes(), known.totalBytes());
+    }
+
+    static boolean isTight(long freeBytes, long totalBytes) {
+        return totalBytes > 0 && freeBytes < TIGHT_BYTES;
+    }
+
+    private Measured fresh() {
         Measured known = last;
         long now = System.nanoTime();
         if (now - known.atNanos() > FRESH_NANOS) {
-            known = new Measured(measure(directory), now);
+            known = Measured.of(directory, now);
             last = known;
         }
-        return known.level();
+        return known;
     }
 
     /** Blocks. */

@@ -94,6 +94,10 @@ public final class SpareSegments implements Closeable {
         return space.level();
     }
 
+    boolean isDiskTight() {
+        return space.isTight();
+    }
+
     private static boolean rename(Path spare, Path target) {
         try {
             Files.move(spare, target, StandardCopyOption.ATOMIC_MOVE);

@@ -285,6 +285,11 @@ public final class TimelineLog implements Closeable {
         };
     }
 
+    /** Returns whether the writer must make frequent checkpoints, so that the log can stop before its disk is full. */
+    public boolean isDiskTight() {
+        return disk.isTight();
+    }
+
     public boolean isDiskFull() {
         return disk.freeSpace() != FreeSpace.Level.ENOUGH;
     }

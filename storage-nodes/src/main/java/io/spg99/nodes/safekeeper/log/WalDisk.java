@@ -44,6 +44,11 @@ public interface WalDisk extends Closeable {
         return FreeSpace.Level.ENOUGH;
     }
 
+    /** Returns whether a long gap between two checkpoints could fill the disk. Any thread may call it. */
+    default boolean isTight() {
+        return freeSpace() != FreeSpace.Level.ENOUGH;
+    }
+
     /** Nothing is written for a while: files that are kept open for it are closed, until the next write. */
     default void rest() throws IOException {}
 }

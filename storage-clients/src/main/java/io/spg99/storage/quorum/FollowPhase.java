@@ -220,7 +220,7 @@ final class FollowPhase {
         // Acceptors that have the quorum position come first, because a reader waits for seconds at one that lags.
         List<WalSource> sources = acceptors.sources(
                 any -> true, acceptor -> !acceptor.flushedOr(Lsn.ZERO).isBefore(proposer.quorumPosition()));
-        boolean diskLow = acceptors.positions().stream().anyMatch(Position::diskLow);
+        boolean diskLow = !acceptors.positions().stream().allMatch(Position::diskAmple);
         return new QuorumEvent.Advanced(proposer.generation(), history, end, sources, over, diskLow);
     }
 

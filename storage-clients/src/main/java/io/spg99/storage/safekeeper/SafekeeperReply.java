@@ -48,7 +48,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
                         it.following(),
                         it.full(),
                         it.source(),
-                        it.diskLow());
+                        it.diskAmple());
             case Stranded at -> new Stranded(seat, at.timeline(), at.generation(), at.flushed());
             case Detached detached -> new Detached(seat, detached.timeline(), detached.generation());
             case Restored restored -> new Restored(seat, restored.timeline(), restored.source());
@@ -107,7 +107,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
      * @param following  a stream from that generation's writer is up
      * @param full       it holds as much WAL that is in no snapshot as it may, and takes no more for now
      * @param source     where it serves WAL, which a restart can change; earlier releases leave it out
-     * @param diskLow    its disk has little room; earlier releases leave it out
+     * @param diskAmple  its disk has room for a long gap between checkpoints; earlier releases leave it out
      */
     record Position(
             SafekeeperId safekeeper,
@@ -118,7 +118,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
             boolean following,
             boolean full,
             @Nullable WalSource source,
-            boolean diskLow)
+            boolean diskAmple)
             implements SafekeeperReply {
 
         /** A report of a Safekeeper whose disk has room. */
@@ -131,7 +131,7 @@ public sealed interface SafekeeperReply extends StorageMessage {
                 boolean following,
                 boolean full,
                 @Nullable WalSource source) {
-            this(safekeeper, timeline, promised, generation, flushed, following, full, source, false);
+            this(safekeeper, timeline, promised, generation, flushed, following, full, source, true);
         }
 
         /** A report without an address, as earlier releases send it. */

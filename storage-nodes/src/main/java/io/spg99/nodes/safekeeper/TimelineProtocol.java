@@ -859,7 +859,7 @@ public final class TimelineProtocol implements WalReceiver.Listener {
                 following,
                 following && open.isFull(world.maxWal()),
                 world.source().get(),
-                following && open.isDiskTight());
+                !following || !open.isDiskTight());
     }
 
     private void onGetPosition(SafekeeperCommand.GetPosition get) {

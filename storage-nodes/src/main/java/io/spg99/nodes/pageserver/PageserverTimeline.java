@@ -477,10 +477,12 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         }
         failing = false;
         working = Optional.empty();
-        gap = done.result()
+        long measured = done.result()
                 .cost()
                 .map(cost -> settings.spacing().gap(cost, replayCost))
                 .orElse(settings.walForSnapshot());
+        // The gap falls in steps, because a snapshot that a seal has cut short says little about the writer's work.
+        gap = Math.max(measured, gap / 2);
         triedUpTo = Lsn.max(triedUpTo, done.triedUpTo());
         since = clock.instant();
         required = false;

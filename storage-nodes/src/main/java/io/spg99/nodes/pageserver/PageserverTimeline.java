@@ -388,7 +388,8 @@ final class PageserverTimeline extends AbstractBehavior<PageserverTimeline.Messa
         timers.cancel(Due.INSTANCE);
         postponedUntil = Optional.empty();
         Lsn from = Lsn.min(job.end(), snapshotEnd(latest.orElseThrow()));
-        RedoPool.Watch watch = pool.watch(() -> maker.serverCpu(timeline));
+        RedoPool.Watch watch =
+                pool.watch(() -> new RedoProgress.Server(maker.serverCpu(timeline), maker.fetchedBlocks(timeline)));
         RedoRun<SnapshotMaker.Result> run = new RedoRun<>(() -> watch.call(() -> maker.advance(job)));
         working = Optional.of(new Working(run, watch, from, job.end()));
         pool.execute(run);

@@ -18,11 +18,11 @@ final class ProgressSampler {
     private ProgressSampler() {}
 
     /** The observer gets the first sample before this method returns. */
-    static ProgressSampler start(Supplier<Duration> serverCpu, Consumer<RedoProgress> observer) {
+    static ProgressSampler start(Supplier<RedoProgress.Server> server, Consumer<RedoProgress> observer) {
         ProgressSampler sampler = new ProgressSampler();
         RedoProgress first = RedoProgress.begin(System.nanoTime(), sampler.workerCpu());
         observer.accept(first);
-        Thread.ofVirtual().name("redo-watch").start(() -> sampler.run(first, serverCpu, observer));
+        Thread.ofVirtual().name("redo-watch").start(() -> sampler.run(first, server, observer));
         return sampler;
     }
 
@@ -30,11 +30,11 @@ final class ProgressSampler {
         stopped.countDown();
     }
 
-    private void run(RedoProgress first, Supplier<Duration> serverCpu, Consumer<RedoProgress> observer) {
+    private void run(RedoProgress first, Supplier<RedoProgress.Server> server, Consumer<RedoProgress> observer) {
         RedoProgress known = first;
         try {
             while (!stopped.await(SAMPLE_MILLIS, TimeUnit.MILLISECONDS)) {
-                known = known.after(System.nanoTime(), workerCpu(), serverCpu.get());
+                known = known.after(System.nanoTime(), workerCpu(), server.get());
                 observer.accept(known);
             }
         } catch (InterruptedException e) {

@@ -36,26 +36,26 @@ final class RedoPool implements Executor {
         threads.shutdownNow();
     }
 
-    /** @param serverCpu returns the CPU time of the snapshot's PostgreSQL server; it may block briefly */
-    Watch watch(Supplier<Duration> serverCpu) {
-        return new Watch(serverCpu);
+    /** @param server returns what the snapshot's PostgreSQL server has done so far; it may block briefly */
+    Watch watch(Supplier<RedoProgress.Server> server) {
+        return new Watch(server);
     }
 
     /** Follows one snapshot from the queue to its end. */
     final class Watch {
 
-        private final Supplier<Duration> serverCpu;
+        private final Supplier<RedoProgress.Server> server;
 
         /** Null while the snapshot is in the queue. */
         private volatile @Nullable RedoProgress progress;
 
-        private Watch(Supplier<Duration> serverCpu) {
-            this.serverCpu = serverCpu;
+        private Watch(Supplier<RedoProgress.Server> server) {
+            this.server = server;
         }
 
         /** Runs the snapshot's work on the calling thread, which must be one of the pool. */
         <T> T call(Callable<T> work) throws Exception {
-            ProgressSampler sampler = ProgressSampler.start(serverCpu, sample -> progress = sample);
+            ProgressSampler sampler = ProgressSampler.start(server, sample -> progress = sample);
             running.add(this);
             try {
                 return work.call();

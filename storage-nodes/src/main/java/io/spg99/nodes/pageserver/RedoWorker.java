@@ -10,6 +10,7 @@ import io.spg99.storage.postgres.PgWalDirectory;
 import io.spg99.storage.postgres.PostgresBinaries;
 import io.spg99.storage.postgres.PostgresProcess;
 import io.spg99.storage.postgres.ProcessTree;
+import io.spg99.storage.readthrough.ReadThrough;
 import io.spg99.storage.readthrough.ReadThroughLibrary;
 import io.spg99.storage.readthrough.RelationFile;
 import io.spg99.storage.readthrough.WalBlocks;
@@ -85,6 +86,9 @@ public final class RedoWorker implements SnapshotMaker {
 
     /** Of timelines whose last run did not end in time: for the next one. */
     private final Map<TimelineId, Duration> deadlines = new ConcurrentHashMap<>();
+
+    /** Holds the agents that fetch the blocks of the running servers. */
+    private final Map<TimelineId, ReadThrough> fetching = new ConcurrentHashMap<>();
 
     /**
      * Makes the directory ready, in which redo workers run; nobody else may use it. Blocks.
@@ -393,6 +397,12 @@ public final class RedoWorker implements SnapshotMaker {
         return ProcessTree.cpuOfServerIn(directories.pgdata(timeline));
     }
 
+    @Override
+    public long fetchedBlocks(TimelineId timeline) {
+        ReadThrough agent = fetching.get(timeline);
+        return agent == null ? 0 : agent.figures().fetchedBlocks();
+    }
+
     /** Makes the next snapshot count the timeline's objects again, because somebody else has deleted some. */
     public void forgetStoredBytes(TimelineId timeline) {
         storedBytes.forget(timeline);
@@ -438,6 +448,7 @@ public final class RedoWorker implements SnapshotMaker {
         replay.configure(ownSettings, "local all all reject\n", "");
         PostgresProcess server = replay.start(line -> {});
         try {
+            replay.files().through().ifPresent(agent -> fetching.put(base.timeline(), agent));
             server.exit().toCompletableFuture().get(deadline.toMillis(), TimeUnit.MILLISECONDS);
             deadlines.remove(base.timeline());
         } catch (InterruptedException e) {
@@ -452,6 +463,7 @@ public final class RedoWorker implements SnapshotMaker {
                             + deadline + " log=" + server.lastError(),
                     e);
         } finally {
+            fetching.remove(base.timeline());
             server.kill();
         }
         List<String> lines = server.lastLines();

@@ -62,6 +62,11 @@ public interface SnapshotMaker {
         return Duration.ZERO;
     }
 
+    /** Returns how many blocks have been fetched for that server, or zero if none runs. */
+    default long fetchedBlocks(TimelineId timeline) {
+        return 0;
+    }
+
     /** Drops what is kept locally for a timeline that is being deleted. */
     default void forget(TimelineId timeline) {}
 }

@@ -22,6 +22,7 @@ import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.DoubleSummaryStatistics;
 import java.util.HashSet;
 import java.util.List;
@@ -46,6 +47,9 @@ class SlowPageserverIT {
     private static final int ROWS_IN_TRANSACTION = 4;
     private static final int PAGESERVER = 4;
 
+    /** With the quota, a snapshot of all blocks takes about this long, plus the node's other work. */
+    private static final Duration WHOLE_TABLE = Duration.ofSeconds(24);
+
     private static final List<String> ROLES =
             List.of("control, compute, gateway, safekeeper", "safekeeper", "safekeeper", "pageserver");
 
@@ -57,16 +61,20 @@ class SlowPageserverIT {
     private final AtomicLong commits = new AtomicLong();
     private volatile boolean over;
 
-    private record Database(ApiClient api, String url, String user, String password) {
+    private record Database(ApiClient api, String name, String url, String user, String password) {
 
-        static Database create(LoopbackCluster cluster) {
+        /** The tenant has the same name. */
+        static Database create(LoopbackCluster cluster, String name) {
             ApiClient api = cluster.api();
-            JsonNode tenant = api.post("/v2/tenants", "{\"name\":\"acme\"}").body();
-            ApiClient.Answer made = api.post("/v2/tenants/acme/dbs", "{\"name\":\"app\",\"autoscale\":false}");
+            JsonNode tenant =
+                    api.post("/v2/tenants", "{\"name\":\"%s\"}".formatted(name)).body();
+            ApiClient.Answer made =
+                    api.post("/v2/tenants/" + name + "/dbs", "{\"name\":\"%s\",\"autoscale\":false}".formatted(name));
             assertEquals(201, made.status(), made::toString);
             return new Database(
                     api,
-                    "jdbc:postgresql://%s:6432/app?sslmode=require".formatted(cluster.address(1)),
+                    name,
+                    "jdbc:postgresql://%s:6432/%s?sslmode=require".formatted(cluster.address(1), name),
                     tenant.path("pg_user").asText(),
                     tenant.path("pg_password").asText());
         }
@@ -76,7 +84,7 @@ class SlowPageserverIT {
         }
 
         JsonNode describe() {
-            return api.database("acme", "app");
+            return api.database(name, name);
         }
 
         double estimate() {
@@ -92,8 +100,8 @@ class SlowPageserverIT {
         }
 
         void stopWithSnapshot() {
-            api.stop("acme", "app");
-            api.awaitSnapshot("acme", "app", Limits.HANG);
+            api.stop(name, name);
+            api.awaitSnapshot(name, name, Limits.HANG);
         }
     }
 
@@ -105,10 +113,11 @@ class SlowPageserverIT {
         String settings = "spg99.compute.recovery-bound = %ds\n".formatted(BOUND_SECONDS);
         try (CpuQuota quota = new CpuQuota();
                 LoopbackCluster cluster = LoopbackCluster.startOnDirectory(directory, ROLES, settings)) {
-            Database database = Database.create(cluster);
             long pageserver = cluster.nodePids().get(PAGESERVER - 1);
+            int percent = percentOfCpu(cluster, pageserver);
+            Database database = Database.create(cluster, "app");
             fill(database);
-            quota.limit(pageserver, 10);
+            quota.limit(pageserver, percent);
 
             List<FutureTask<Boolean>> clients = startClients(database);
             assertSlowedWithinTwiceTheBound(database);
@@ -125,6 +134,28 @@ class SlowPageserverIT {
         }
     }
 
+    /**
+     * The clients change the whole table before a snapshot can measure their work. With a tenth of a slow processor, that
+     * alone takes over three times the bound to replay, whatever their pace is afterwards. So a slow machine gets the share
+     * that makes its Pageserver as slow as that of a fast one. Another database serves for the measurement, so that the
+     * tested one learns no cost from it.
+     */
+    private static int percentOfCpu(LoopbackCluster cluster, long pageserver) throws SQLException, IOException {
+        Database other = Database.create(cluster, "other");
+        fill(other);
+        Duration before = CpuQuota.usedBy(pageserver);
+        try (Connection connection = other.connect();
+                Statement statement = connection.createStatement()) {
+            // A block has six rows.
+            statement.execute("UPDATE t SET n = n + 1 WHERE id % 6 = 0");
+        }
+        other.stopWithSnapshot();
+        Duration used = CpuQuota.usedBy(pageserver).minus(before);
+        int percent = Math.clamp(used.multipliedBy(100).dividedBy(WHOLE_TABLE), 10, 100);
+        System.out.printf("[figures] CPU time of a snapshot: %d ms, quota: %d %%%n", used.toMillis(), percent);
+        return percent;
+    }
+
     /** The low fill factor gives many blocks for little WAL. */
     private static void fill(Database database) throws SQLException {
         try (Connection connection = database.connect();
@@ -139,6 +170,8 @@ class SlowPageserverIT {
     private void assertSlowedWithinTwiceTheBound(Database database) {
         DoubleSummaryStatistics estimates = new DoubleSummaryStatistics();
         Set<String> snapshots = new HashSet<>();
+        List<String> course = new ArrayList<>();
+        JsonNode slowedInFill = database.describe().path("writes_slowed");
         // Own limit: each of these snapshots takes about as long as the bound.
         Awaitility.await("three snapshots of slowed clients")
                 .atMost(Limits.HANG.plusSeconds(8L * BOUND_SECONDS))
@@ -146,13 +179,15 @@ class SlowPageserverIT {
                 .until(() -> {
                     JsonNode record = database.describe();
                     estimates.accept(record.path("estimated_recovery_seconds").asDouble());
-                    if (record.has("writes_slowed")) {
+                    course.add(
+                            "%s s at %d commits".formatted(record.path("estimated_recovery_seconds"), commits.get()));
+                    if (!record.path("writes_slowed").equals(slowedInFill)) {
                         snapshots.add(record.path("snapshot_lsn").asText());
                     }
                     return snapshots.size() > 3;
                 });
         System.out.println("[figures] estimated seconds of a recovery: " + estimates);
-        assertTrue(estimates.getMax() > BOUND_SECONDS && estimates.getMax() < 2 * BOUND_SECONDS, estimates::toString);
+        assertTrue(estimates.getMax() > BOUND_SECONDS && estimates.getMax() < 2 * BOUND_SECONDS, course::toString);
         assertTrue(database.metric("spg99_recovery_estimate_seconds") > 0);
         assertEquals(BOUND_SECONDS, database.metric("spg99_recovery_bound_seconds"));
     }

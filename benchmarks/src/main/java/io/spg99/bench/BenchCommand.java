@@ -42,6 +42,7 @@ import picocli.CommandLine.Spec;
             ThreadsBench.class,
             UpgradeBench.class,
             WritesBench.class,
+            BuildsBench.class,
             GatewayBench.class,
             GatewayProcess.class,
             HandoffBench.class

@@ -51,7 +51,13 @@ public final class DevProcess implements AutoCloseable {
         return ready(launchOtherBuild(classPath, data), data);
     }
 
-    /** The same without waiting. */
+    /** Starts this build without the launcher's recorded classes and profiles, because another build has none. */
+    public static DevProcess startLikeOtherBuild(Path data) throws IOException {
+        List<String> jvm = List.of("-Xmx1g", "-XX:+IgnoreUnrecognizedVMOptions", "-XX:AOTMode=off");
+        return ready(JavaProcess.start(jvm, command(data)), data);
+    }
+
+    /** Starts another build like {@link #startOtherBuild}, without waiting. */
     public static Process launchOtherBuild(String classPath, Path data) throws IOException {
         return JavaProcess.start(List.of(), classPath, List.of("-Xmx1g"), command(data));
     }

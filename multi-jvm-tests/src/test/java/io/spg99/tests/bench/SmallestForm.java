@@ -171,6 +171,13 @@ enum SmallestForm {
             stock # # # # # - - #
             stock, 3 standbys # # # # # - - #
             all tables had the right number of rows"""),
+    BUILDS(
+            Subject.TRANSACTIONS,
+            "builds --rounds 1 --wakes 1 --warm-up 0 --scale 1 --clients 1 --seconds 0 --pause 0",
+            """
+            load with indexes, s # # #
+            TPC-B, tps # # #
+            wake to a row, ms # # #"""),
     REPLAY(
             Subject.COPIES,
             "replay --size 1MB --load-size 1MB --seconds 0 --snapshots 1 --clients 1 --think-time 100",

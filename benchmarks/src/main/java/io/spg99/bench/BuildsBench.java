@@ -111,6 +111,8 @@ final class BuildsBench extends Benchmark {
         long begin = System.nanoTime();
         pgbench.fill(scale);
         double load = (System.nanoTime() - begin) / 1e9;
+        // The snapshots of the load would otherwise run during TPC-B.
+        side.database().rest();
         double tps = pgbench.run(clients, Duration.ofSeconds(seconds), List.of("--protocol=prepared"))
                 .tps();
         side.load().add(load);

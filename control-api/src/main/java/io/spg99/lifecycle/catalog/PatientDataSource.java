@@ -5,8 +5,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
 
 /**
  * Connections to the PostgreSQL of journal and catalog for a connection pool, which would be told at once that there is nobody and
@@ -25,7 +28,17 @@ public final class PatientDataSource extends PGSimpleDataSource {
     /** True if the server is away, starts, stops, or went while it was asked: the same may work in a moment. */
     public static boolean isAway(SQLException e) {
         String state = e.getSQLState();
-        return state != null && (state.startsWith("08") || state.startsWith("57P0") || state.equals("53300"));
+        return panicIn(e).isPresent()
+                || (state != null && (state.startsWith("08") || state.startsWith("57P0") || state.equals("53300")));
+    }
+
+    /** Returns the function of PostgreSQL that has ended the whole server with this error, if one has. */
+    static Optional<String> panicIn(SQLException e) {
+        return e instanceof PSQLException postgres
+                ? Optional.ofNullable(postgres.getServerErrorMessage())
+                        .filter(message -> "PANIC".equals(message.getSeverity()))
+                        .map(ServerErrorMessage::getRoutine)
+                : Optional.empty();
     }
 
     @Override

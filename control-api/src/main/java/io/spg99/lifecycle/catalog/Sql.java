@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +23,9 @@ final class Sql implements AutoCloseable {
 
     /** A new index reads all databases, which can take longer than a request may. */
     private static final Duration MIGRATION_LIMIT = Duration.ofMinutes(5);
+
+    /** These functions of PostgreSQL write WAL and create its files. */
+    private static final Set<String> WAL_WRITERS = Set.of("XLogWrite", "XLogFileInitInternal");
 
     @FunctionalInterface
     interface Work<T> {
@@ -137,7 +141,7 @@ final class Sql implements AutoCloseable {
         }
     }
 
-    /** Leaves {@code result} incomplete if {@code again} is set and the connection was lost before any write. */
+    /** Leaves {@code result} incomplete if {@code again} is set and the server was lost before it could commit. */
     private <T> void tryOnce(CompletableFuture<T> result, Work<T> work, boolean again) throws SQLException {
         // At close, the pool rolls back uncommitted work and restores autocommit.
         try (Connection connection = connections.getConnection()) {
@@ -147,13 +151,37 @@ final class Sql implements AutoCloseable {
                 value = work.run(connection);
             } catch (SQLException e) {
                 if (again && PatientDataSource.isAway(e)) {
+                    leaveCrashedServer(e);
                     return;
                 }
                 throw e;
             }
-            connection.commit();
+            try {
+                connection.commit();
+            } catch (SQLException e) {
+                if (again && couldNotWriteWal(e)) {
+                    leaveCrashedServer(e);
+                    return;
+                }
+                throw e;
+            }
             result.complete(value);
         }
+    }
+
+    /** The other sessions of a crashed server still answer for a moment, and would then be lost during their commit. */
+    private void leaveCrashedServer(SQLException e) {
+        if (PatientDataSource.panicIn(e).isPresent()) {
+            connections.getHikariPoolMXBean().softEvictConnections();
+        }
+    }
+
+    /**
+     * The outcome of a failed commit is usually unknown. If its own process could not write the WAL, as on a full disk,
+     * no Safekeeper has the commit, so the next writer does not have it either.
+     */
+    private static boolean couldNotWriteWal(SQLException e) {
+        return PatientDataSource.panicIn(e).filter(WAL_WRITERS::contains).isPresent();
     }
 
     @Override

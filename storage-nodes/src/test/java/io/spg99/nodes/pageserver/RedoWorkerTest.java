@@ -125,7 +125,9 @@ class RedoWorkerTest {
             SnapshotCost updates = costOf(worker, timeline, connection, "UPDATE t SET n = n + 1 WHERE i % 10 = 0");
             assertTrue(updates.uploaded() > 1 << 20 && updates.uploaded() > 4 * updates.wal(), "cost=" + updates);
 
-            SnapshotCost load = costOf(worker, timeline, connection, "CREATE TABLE u AS TABLE t");
+            // A scan of t would prune its blocks, and so change them again.
+            String fill = "CREATE TABLE u AS SELECT sha512(i::text::bytea) FROM generate_series(1, 30000) i";
+            SnapshotCost load = costOf(worker, timeline, connection, fill);
             assertTrue(load.wal() > 1 << 20 && load.uploaded() < load.wal() / 4, "cost=" + load);
         }
         timeline.kill();

@@ -400,7 +400,7 @@ public final class RedoWorker implements SnapshotMaker {
     @Override
     public long fetchedBlocks(TimelineId timeline) {
         ReadThrough agent = fetching.get(timeline);
-        return agent == null ? 0 : agent.figures().fetchedBlocks();
+        return agent == null ? 0 : agent.recentFigures().fetchedBlocks();
     }
 
     /** Makes the next snapshot count the timeline's objects again, because somebody else has deleted some. */

@@ -82,7 +82,8 @@ final class NodeJournal {
     Catalog openCatalog(NodeContext node) throws SQLException {
         SecureRandom random = new SecureRandom();
         Catalog catalog = Catalog.open(
-                CatalogSettings.from(node.config(), address.jdbcUrl(), address.user(), address.password()),
+                CatalogSettings.from(node.config(), address.jdbcUrl(), address.user(), address.password())
+                        .withSystemDatabase(inSystemDatabase),
                 node.settings().has(Role.CONTROL)
                         ? new MasterKey(node.settings().secrets().masterKey(), random)
                         : MasterKey.none(random),

@@ -7,6 +7,7 @@ import java.time.Duration;
  * Where the catalog is and how much of it one node uses.
  *
  * @param jdbcUrl {@code jdbc:postgresql://…}
+ * @param inSystemDatabase false for an external server, which recovers from its own WAL files after a crash
  */
 public record CatalogSettings(
         String jdbcUrl,
@@ -17,7 +18,32 @@ public record CatalogSettings(
         int queueSize,
         Duration directoryCacheTtl,
         int directoryCacheSize,
-        Duration directoryCacheKnown) {
+        Duration directoryCacheKnown,
+        boolean inSystemDatabase) {
+
+    /** Describes a catalog on an external server. */
+    public CatalogSettings(
+            String jdbcUrl,
+            String user,
+            String password,
+            int poolSize,
+            Duration connectionTimeout,
+            int queueSize,
+            Duration directoryCacheTtl,
+            int directoryCacheSize,
+            Duration directoryCacheKnown) {
+        this(
+                jdbcUrl,
+                user,
+                password,
+                poolSize,
+                connectionTimeout,
+                queueSize,
+                directoryCacheTtl,
+                directoryCacheSize,
+                directoryCacheKnown,
+                false);
+    }
 
     /** Reads {@code spg99.lifecycle.catalog}. */
     public static CatalogSettings from(Config root, String jdbcUrl, String user, String password) {
@@ -32,6 +58,21 @@ public record CatalogSettings(
                 config.getDuration("directory-cache-ttl"),
                 config.getInt("directory-cache-size"),
                 config.getDuration("directory-cache-known"));
+    }
+
+    /** Returns the same settings for the system database, or for an external server. */
+    public CatalogSettings withSystemDatabase(boolean system) {
+        return new CatalogSettings(
+                jdbcUrl,
+                user,
+                password,
+                poolSize,
+                connectionTimeout,
+                queueSize,
+                directoryCacheTtl,
+                directoryCacheSize,
+                directoryCacheKnown,
+                system);
     }
 
     @Override

@@ -40,8 +40,10 @@ final class Sql implements AutoCloseable {
 
     private final HikariDataSource connections;
     private final ThreadPoolExecutor threads;
+    private final boolean inSystemDatabase;
 
     Sql(CatalogSettings settings) {
+        inSystemDatabase = settings.inSystemDatabase();
         HikariConfig config = new HikariConfig();
         config.setPoolName("catalog");
         config.setDataSourceClassName(PatientDataSource.class.getName());
@@ -159,7 +161,7 @@ final class Sql implements AutoCloseable {
             try {
                 connection.commit();
             } catch (SQLException e) {
-                if (again && couldNotWriteWal(e)) {
+                if (again && inSystemDatabase && couldNotWriteWal(e)) {
                     leaveCrashedServer(e);
                     return;
                 }
@@ -178,7 +180,8 @@ final class Sql implements AutoCloseable {
 
     /**
      * The outcome of a failed commit is usually unknown. If its own process could not write the WAL, as on a full disk,
-     * no Safekeeper has the commit, so the next writer does not have it either.
+     * no Safekeeper has the commit, so the next writer does not have it either. An external server could
+     * still recover it from the part of the WAL that was written.
      */
     private static boolean couldNotWriteWal(SQLException e) {
         return PatientDataSource.panicIn(e).filter(WAL_WRITERS::contains).isPresent();

@@ -55,10 +55,15 @@ class CatalogCrashTest {
 
     @BeforeEach
     void connect() throws Exception {
-        sql = new Sql(new CatalogSettings(
-                server.jdbcUrl("postgres"), "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ofHours(1)));
+        sql = open(true);
         await(sql.update("DROP TABLE IF EXISTS t"));
         await(sql.update("CREATE TABLE t (attempt int)"));
+    }
+
+    private static Sql open(boolean inSystemDatabase) {
+        String url = server.jdbcUrl("postgres");
+        return new Sql(new CatalogSettings(
+                url, "postgres", "", 3, HANG, 100, Duration.ZERO, 10, Duration.ofHours(1), inSystemDatabase));
     }
 
     @AfterEach
@@ -93,6 +98,19 @@ class CatalogCrashTest {
     }
 
     @Test
+    void givenAnExternalServer_whenACommitCannotWriteItsWal_thenItIsNotRepeated() {
+        try (Sql external = open(false)) {
+            CompletionStage<?> change = external.change(connection -> {
+                insert(connection);
+                forbidWrites(connection);
+            });
+
+            assertThrows(ExecutionException.class, () -> await(change));
+            assertEquals(1, attempts.get());
+        }
+    }
+
+    @Test
     void givenACommitWhoseOutcomeIsUnknown_thenItFailsAndIsNotRepeated() {
         ExecutionException failure = assertThrows(
                 ExecutionException.class,
@@ -116,7 +134,7 @@ class CatalogCrashTest {
     private static void forbidWrites(Connection connection) throws SQLException {
         Queries.update(
                 connection,
-                "COPY (SELECT) TO PROGRAM 'prlimit --fsize=0 --pid=%d; cat'".formatted(process(connection)));
+                "COPY (SELECT) TO PROGRAM 'prlimit --fsize=0 --pid=%d && cat'".formatted(process(connection)));
     }
 
     private static long process(Connection connection) throws SQLException {

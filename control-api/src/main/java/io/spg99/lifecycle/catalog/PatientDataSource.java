@@ -1,6 +1,7 @@
 package io.spg99.lifecycle.catalog;
 
 import io.spg99.storage.time.SteadyClock;
+import java.sql.BatchUpdateException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -34,7 +35,8 @@ public final class PatientDataSource extends PGSimpleDataSource {
 
     /** Returns the function of PostgreSQL that has ended the whole server with this error, if one has. */
     static Optional<String> panicIn(SQLException e) {
-        return e instanceof PSQLException postgres
+        Throwable error = e instanceof BatchUpdateException ? e.getNextException() : e;
+        return error instanceof PSQLException postgres
                 ? Optional.ofNullable(postgres.getServerErrorMessage())
                         .filter(message -> "PANIC".equals(message.getSeverity()))
                         .map(ServerErrorMessage::getRoutine)

@@ -98,6 +98,19 @@ class CatalogCrashTest {
     }
 
     @Test
+    void givenABatchThatCannotWriteItsWal_thenTheTransactionIsRepeated() throws Exception {
+        await(sql.change(connection -> {
+            if (insert(connection) == 1) {
+                forbidWrites(connection);
+                String text = "DELETE FROM t WHERE pg_logical_emit_message(true, 'filler', repeat('x', ?)) IS NULL";
+                Queries.batch(connection, text, List.of(1_000_000), bytes -> List.of(bytes));
+            }
+        }));
+
+        assertEquals(List.of(2L), rows());
+    }
+
+    @Test
     void givenAnExternalServer_whenACommitCannotWriteItsWal_thenItIsNotRepeated() {
         try (Sql external = open(false)) {
             CompletionStage<?> change = external.change(connection -> {

@@ -47,10 +47,11 @@ final class KeptBases {
      */
     Use open(boolean patches) {
         Map<String, BaseFile.Use> opened = new HashMap<>();
-        for (String path : List.copyOf(files.keySet())) {
+        for (Map.Entry<String, BaseFile> file : Map.copyOf(files).entrySet()) {
+            String path = file.getKey();
             try {
                 FileTree.makeOpen(directory);
-                opened.put(path, files.get(path).open(patches));
+                opened.put(path, file.getValue().open(patches));
             } catch (IOException e) {
                 LOG.info("the bases of a file are not kept: path={} reason={}", path, e.toString());
                 files.remove(path);

@@ -472,6 +472,18 @@ class PageserverTest {
     }
 
     @Test
+    void givenALongGap_whenOneSnapshotIsCheap_thenTheGapOnlyHalves() throws Exception {
+        ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
+        maker.cost = Optional.empty();
+        advance(told, 0x1002000, true, false);
+        expectSnapshot(0x1002000);
+
+        checkpointed(told, 0x1002000, 0x1003000);
+
+        expectPlan(8 << 20, true);
+    }
+
+    @Test
     void givenALongGap_whenTheWriterFollowsNoPlan_thenTheLeastWalIsEnough() throws Exception {
         ActorRef<PageserverCommand> told = withCostlyWork(NEVER, Clock.systemUTC());
         advance(told, 0x1401000, false, false);

@@ -72,7 +72,7 @@ final class BuildsBench extends Benchmark {
 
     @Override
     void measure(Path directory) throws Exception {
-        try (DevProcess own = startOwn(directory.resolve("own"));
+        try (DevProcess own = startOwn(directory.resolve("own"), baseline);
                 DevProcess other = startOther(directory.resolve("other"))) {
             List<Side> sides = List.of(Side.of(own), Side.of(other));
             for (int round = 0; round < rounds; round++) {
@@ -92,7 +92,8 @@ final class BuildsBench extends Benchmark {
         }
     }
 
-    private DevProcess startOwn(Path data) throws IOException {
+    /** Starts this build under the same conditions as the baseline, if there is one. */
+    static DevProcess startOwn(Path data, Optional<Path> baseline) throws IOException {
         return baseline.isPresent() ? DevProcess.startLikeOtherBuild(data) : DevProcess.start(data);
     }
 

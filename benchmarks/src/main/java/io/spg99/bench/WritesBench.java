@@ -94,8 +94,7 @@ final class WritesBench extends Benchmark {
     private Map<String, Figures> measure(WriteRun run) throws Exception {
         Path data = run.directory().resolve("dev");
         Map<String, Figures> sides = new LinkedHashMap<>();
-        OfPlatform ours = onPlatform(
-                run, OURS, baseline.isPresent() ? DevProcess.startLikeOtherBuild(data) : DevProcess.start(data));
+        OfPlatform ours = onPlatform(run, OURS, BuildsBench.startOwn(data, baseline));
         sides.put(OURS, ours.figures());
         if (baseline.isPresent()) {
             DevProcess other = DevProcess.startOtherBuild(IdleNodes.classPath(baseline.get()), data);

@@ -7,6 +7,8 @@ import io.spg99.compute.generation.GenerationEvent;
 import io.spg99.storage.history.HistoryAnswer;
 import io.spg99.storage.pageserver.PageserverCommand.Advance;
 import io.spg99.storage.pageserver.PageserverReply;
+import io.spg99.storage.pageserver.ReplayCost;
+import io.spg99.storage.pageserver.SnapshotPlan;
 import io.spg99.storage.quorum.QuorumCommand;
 import io.spg99.storage.quorum.QuorumEvent;
 import io.spg99.storage.safekeeper.SafekeeperId;
@@ -81,6 +83,20 @@ class StorageLagsTest {
         world.expectQuorum(QuorumCommand.Confirm.class).replyTo().tell(Optional.empty());
         histories.nextArchive().answer().complete(new HistoryAnswer.Archived());
         await(ARCHIVE, 0);
+    }
+
+    @Test
+    void givenALongGap_thenItsWalIsNoLag_untilThePageserverFallsSilent() {
+        Advance advance = behind();
+        Optional<SnapshotPlan> plan = Optional.of(new SnapshotPlan(64 * MIB, true, false));
+
+        advance.replyTo().tell(new PageserverReply.Progress(advance.timeline(), ReplayCost.ASSUMED, plan));
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        await(SNAPSHOT, 0);
+
+        world.timePasses(Duration.ofSeconds(31));
+        world.report(new GenerationEvent.Load(2, Duration.ZERO, 0, 0, 0));
+        await(SNAPSHOT, 40 * MIB);
     }
 
     @Test

@@ -16,7 +16,6 @@ import java.util.function.Consumer;
 public final class LagReporter {
 
     private final DatabaseServices services;
-    private final StorageLags lags;
     private final Consumer<Optional<Lag>> gauges;
 
     /**
@@ -27,8 +26,7 @@ public final class LagReporter {
 
     public LagReporter(DatabaseServices services) {
         this.services = services;
-        this.lags = services.historyServices().lags();
-        this.gauges = lags.databaseReporter();
+        this.gauges = services.historyServices().lags().databaseReporter();
     }
 
     public void update(DatabaseState state, StorageProgress storage) {
@@ -41,18 +39,18 @@ public final class LagReporter {
         gauges.accept(known.walEnd().map(end -> {
             Optional<Instant> unarchived =
                     end.isAfter(Window.archivedEnd(database, known)) ? storage.unarchivedSince() : Optional.empty();
-            return new Lag(snapshotLag(database, known, end), unarchived, storage.recovery(database));
+            return new Lag(snapshotLag(database, known, end, storage.gap()), unarchived, storage.recovery(database));
         }));
     }
 
     /** A snapshot needs some WAL and a checkpoint. Until both are certain, nothing is late, however long it takes. */
-    private long snapshotLag(Existing database, Measures known, Lsn end) {
+    private long snapshotLag(Existing database, Measures known, Lsn end, long gap) {
         Lsn snapshot = Lsn.max(
                 known.snapshotEnd().or(() -> firstEnd).orElse(end),
                 database.made().timeline().start());
         long betweenCheckpoints =
                 (long) services.profiles().apply(database.runningProfile()).maxWalSizeMb() << 20;
-        boolean due = end.isAfter(snapshot.plus(lags.walForSnapshot() + betweenCheckpoints));
+        boolean due = end.isAfter(snapshot.plus(gap + betweenCheckpoints));
         return due ? end.minus(snapshot) : 0;
     }
 

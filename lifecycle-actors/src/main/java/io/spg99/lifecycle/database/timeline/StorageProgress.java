@@ -44,6 +44,11 @@ public final class StorageProgress {
     /** The system database reports no less WAL than this part of the amount that makes a snapshot due. */
     private static final int ROUTINE_PARTS = 16;
 
+    /** A Pageserver waits no longer than this for a long gap to fill. */
+    private static final Duration PLAN_LIMIT = Duration.ofSeconds(30);
+
+    private record PlannedGap(long bytes, Instant until) {}
+
     private final DatabaseContext actor;
     private final Computes computes;
     private final QuorumChild quorum;
@@ -64,6 +69,8 @@ public final class StorageProgress {
 
     /** The writer's last report. Its estimate of a recovery changes each second, so nothing stores it. */
     private Optional<GenerationEvent.Load> lastLoad = Optional.empty();
+
+    private Optional<PlannedGap> plannedGap = Optional.empty();
 
     public StorageProgress(DatabaseContext actor, Computes computes, QuorumChild quorum) {
         this.actor = actor;
@@ -162,6 +169,7 @@ public final class StorageProgress {
         lastAdvance = Optional.empty();
         told = Optional.empty();
         unarchivedSince = Optional.empty();
+        plannedGap = Optional.empty();
     }
 
     public void onSnapshot(PageserverReply.Snapshot snapshot) {
@@ -173,6 +181,8 @@ public final class StorageProgress {
 
     /** Passes a sign of the Pageserver's progress on to the writer. */
     public void onProgress(Existing database, PageserverReply.Progress progress) {
+        plannedGap = progress.plan()
+                .map(plan -> new PlannedGap(plan.gap(), actor.now().plus(PLAN_LIMIT)));
         computes.tellWriter(new GenerationCommand.SnapshotPublished(
                 snapshotEnd(database), Optional.of(progress.cost()), progress.plan()));
     }
@@ -183,6 +193,14 @@ public final class StorageProgress {
         onProgress(
                 database,
                 new PageserverReply.Progress(database.made().timeline().timeline(), cost));
+    }
+
+    /** Returns how many bytes of WAL the Pageserver lets pass before its next snapshot. */
+    long gap() {
+        return plannedGap
+                .filter(planned -> actor.now().isBefore(planned.until()))
+                .map(PlannedGap::bytes)
+                .orElse(actor.services().historyServices().lags().walForSnapshot());
     }
 
     public void onLoad(GenerationEvent.Load load) {

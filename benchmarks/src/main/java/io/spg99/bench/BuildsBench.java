@@ -29,8 +29,9 @@ final class BuildsBench extends Benchmark {
             description = "A directory with all jars of the other build. Without it, this build runs twice.")
     private Optional<Path> baseline = Optional.empty();
 
+    /** The builds begin the rounds in turn, so only an even number treats them alike. */
     @Option(names = "--rounds", description = "Interleaved rounds of load and TPC-B (default: ${DEFAULT-VALUE}).")
-    private int rounds = 3;
+    private int rounds = 6;
 
     @Option(names = "--wakes", description = "Measured wakes of each build (default: ${DEFAULT-VALUE}).")
     private int wakes = 30;

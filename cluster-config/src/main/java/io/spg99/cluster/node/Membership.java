@@ -150,6 +150,7 @@ final class Membership {
         roles.add(FewestDownedProvider.ROLE);
         if (settings.roles().contains(Role.COMPUTE)) {
             roles.add(ShardedDatabases.NAMES_CLIENTS);
+            roles.add(ShardedDatabases.SLEEPS_IF_UNUSED);
         }
         // Only 'spg99 dev' and the parts that join it run without TLS.
         if (settings.tls().isEmpty() && !settings.settings().hasPath(SourcePolicy.SETTING)) {

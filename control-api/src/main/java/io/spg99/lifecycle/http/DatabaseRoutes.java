@@ -94,6 +94,7 @@ final class DatabaseRoutes {
                         .optionalBody(List.of("name", "tenant")),
                 Route.post(one + "/start", this::start).rightsOf(Use.START_OR_STOP),
                 Route.post(one + "/stop", this::stop).rightsOf(Use.START_OR_STOP),
+                Route.post(one + "/sleep-if-unused", this::sleepIfUnused).rightsOf(Use.START_OR_STOP),
                 Route.post(one + "/scale", this::scale)
                         .rightsOf(Use.START_OR_STOP)
                         .body(List.of("profile")));
@@ -277,6 +278,13 @@ final class DatabaseRoutes {
 
     private CompletionStage<HttpResponse> stop(ApiRequest request) {
         return act(request, "stopping a database", new Change.Stop(request.target()));
+    }
+
+    /** It disturbs no client, so it also works with disabled lifecycle actions. The sleep has its own event. */
+    private CompletionStage<HttpResponse> sleepIfUnused(ApiRequest request) {
+        Change sleep = new Change.SleepIfUnused(request.target());
+        return answer(StatusCodes.ACCEPTED, operations.change(request.asCaller(), sleep))
+                .thenApply(response -> response.addAttribute(OperationLog.ROUTINE, true));
     }
 
     private CompletionStage<HttpResponse> scale(ApiRequest request) {

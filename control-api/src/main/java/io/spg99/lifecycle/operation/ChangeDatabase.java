@@ -46,6 +46,8 @@ final class ChangeDatabase {
             case Change.Scale scale -> update(caller, found, view -> scale(view, scale.profile()));
             case Change.Start start -> start(found.id()).thenCompose(services::applied);
             case Change.Stop stop -> databases.stop(found.id()).thenCompose(services::applied);
+            case Change.SleepIfUnused sleep ->
+                databases.sleepIfUnused(found.id()).thenCompose(services::applied);
             case Change.Flags flags ->
                 setFlags(found, flags).thenApply(done -> Applied.of(found.row().shown()));
             case Change.Trial trial ->
@@ -71,6 +73,7 @@ final class ChangeDatabase {
             case Change.Scale scale -> Use.START_OR_STOP;
             case Change.Start start -> Use.START_OR_STOP;
             case Change.Stop stop -> Use.START_OR_STOP;
+            case Change.SleepIfUnused sleep -> Use.START_OR_STOP;
             case Change.Flags flags ->
                 !flags.allowsConnections().orElse(true)
                         ? Use.CLOSE

@@ -247,6 +247,7 @@ class HttpApiTest {
         String tenant = tenant();
         String path = database(tenant, "app");
         assertEquals("booting", post(path + "/start", "").text("state"));
+        assertEquals("booting", post(DISABLED, path + "/sleep-if-unused", "").text("state"));
         assertEquals("stopping", post(path + "/stop", "{}").text("state"));
         Answer changed = patch(path, "{\"idle_timeout\":\"never\",\"max_profile\":\"L4\"}");
         assertEquals(200, changed.status());

@@ -164,7 +164,9 @@ class OpenApiTest {
     void theConsoleHasWordsForEachOperationThatIsLogged() throws IOException {
         String words = consoleFile("words.js") + consoleFile("words-activity.js");
         // Those of statements are not logged, nor is who joins with a token instead of a key.
-        Set<String> unlogged = Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode");
+        // A sleep has an event of its own.
+        Set<String> unlogged =
+                Set.of("runSql", "runSqlAsUser", "exportCsv", "importCsv", "joinNode", "sleepDatabaseIfUnused");
         DOCUMENT.get("paths")
                 .forEach(path -> path.properties().stream()
                         .filter(operation -> !operation.getKey().equals("get"))

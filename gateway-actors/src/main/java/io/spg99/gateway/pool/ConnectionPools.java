@@ -33,6 +33,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * frozen     -- Resume, limit > writer; every lease is told
  * writer     -- WriterGone ---> no writer, not frozen; every lease revoked
  * writer     -- idle timeout -> Idle to the database, again after every further timeout
+ * writer     -- ReportIfUnused > writer; after a pause, Idle to the database if no client is there
  * refusing   -- Acquire ------> Refused
  * </pre>
  */
@@ -69,6 +70,12 @@ public final class ConnectionPools {
 
     /** Expiries and the idle timeout are looked at this often at most. */
     private static final Duration SHORTEST_WAIT = Duration.ofMillis(20);
+
+    /** A writer counts as unused once its last client has been gone for this long. */
+    private static final Duration UNUSED_AFTER = Duration.ofSeconds(2);
+
+    /** It is longer, because a Gateway may report the end of the asker's own connection after the request. */
+    private static final Duration UNUSED_CHECK = UNUSED_AFTER.plusSeconds(1);
 
     /** Timers do not take a year. */
     private static final Duration LONGEST_WAIT = Duration.ofHours(1);
@@ -112,6 +119,9 @@ public final class ConnectionPools {
     private Instant idleSince;
 
     private Instant lastUsed;
+
+    /** When to check once whether the current writer is unused; empty unless that was asked for. */
+    private Optional<Instant> unusedCheck = Optional.empty();
 
     /** When {@link #onDue} runs next. */
     private Instant watched = Instant.MAX;
@@ -163,6 +173,8 @@ public final class ConnectionPools {
             case PoolsCommand.Admit admit -> refusal = Optional.empty();
             case PoolsCommand.SetIdleTimeout set -> idleTimeout = set.idleTimeout();
             case PoolsCommand.ReportIfIdle report -> reportIfIdle();
+            case PoolsCommand.ReportIfUnused report ->
+                unusedCheck = writer.map(any -> clock.instant().plus(UNUSED_CHECK));
             case PoolsCommand.SetServerConnections set -> onSetServerConnections(set.serverConnections());
             case PoolsCommand.GetActivity get -> get.replyTo().tell(activity());
             case PoolsCommand.Private due -> onDue();
@@ -391,6 +403,7 @@ public final class ConnectionPools {
             leases.values().forEach(held -> held.replyTo().tell(revoked));
         });
         changeLeases(leases::clear);
+        unusedCheck = Optional.empty();
         writer = Optional.empty();
         coming = Optional.empty();
     }
@@ -416,9 +429,20 @@ public final class ConnectionPools {
             lookIfDrained();
         }
         thawWhenDue(now);
+        checkUnusedWhenDue(now);
         if (writer.isPresent() && isIdle() && !idleSince.plus(idleTimeout).isAfter(now)) {
             idleSince = now;
             reportIfIdle();
+        }
+    }
+
+    /** Unlike for the idle timeout, an idle connection counts as a use. */
+    private void checkUnusedWhenDue(Instant now) {
+        if (unusedCheck.filter(due -> !due.isAfter(now)).isPresent()) {
+            unusedCheck = Optional.empty();
+            if (connections() == 0 && !lastUsed.plus(UNUSED_AFTER).isAfter(now)) {
+                reportIfIdle();
+            }
         }
     }
 
@@ -494,6 +518,7 @@ public final class ConnectionPools {
                         leases.values().stream().map(Held::expires),
                         waiting.values().stream().map(Waiter::expires),
                         freezing.stream().map(Freezing::until),
+                        unusedCheck.stream(),
                         writer.stream().filter(any -> isIdle()).map(any -> idleSince.plus(idleTimeout)))
                 .flatMap(any -> any);
         ends.min(Comparator.naturalOrder())

@@ -59,6 +59,11 @@ public sealed interface PoolsCommand {
         INSTANCE
     }
 
+    /** Asks for {@link PoolsEvent.Idle} in a few seconds, unless a client is connected then or has just left. */
+    enum ReportIfUnused implements PoolsCommand {
+        INSTANCE
+    }
+
     /** @param serverConnections of all Gateways together, from now on */
     record SetServerConnections(int serverConnections) implements PoolsCommand {}
 

@@ -133,6 +133,74 @@ class ConnectionPoolsTest {
         assertEquals(5, activity().connections());
     }
 
+    private void askIfUnused() {
+        pools.tell(PoolsCommand.ReportIfUnused.INSTANCE);
+        activity();
+    }
+
+    @Test
+    void givenAClientThatHasLeft_whenAskedIfUnused_thenTheDatabaseIsIdleOnceBeforeItsTimeout() {
+        ready(2);
+        acquire("gw1", one);
+        renew("gw1", 2, 1, one);
+        askIfUnused();
+        renew("gw1", 2, 0, one);
+        activity();
+
+        pass(Duration.ofSeconds(2));
+        database.expectNoMessage(Duration.ZERO);
+        pass(Duration.ofSeconds(2));
+        database.expectMessage(new PoolsEvent.Idle(2));
+        pass(IDLE.dividedBy(2));
+        database.expectNoMessage(Duration.ZERO);
+    }
+
+    @Test
+    void givenAnIdleClient_whenAskedIfUnused_thenTheIdleTimeoutHoldsAlsoAfterItHasLeft() {
+        ready(2);
+        acquire("gw1", one);
+        gateway(new LeaseCommand.Renew("gw1", 2, 1, 0, 1, one.ref()));
+        askIfUnused();
+
+        pass(Duration.ofSeconds(4));
+        renew("gw1", 2, 0, one);
+        pass(IDLE.dividedBy(2));
+        database.expectNoMessage(Duration.ZERO);
+    }
+
+    @Test
+    void givenAClientThatComesAndGoes_whenAskedIfUnusedBefore_thenTheIdleTimeoutHolds() {
+        ready(2);
+        askIfUnused();
+        pass(Duration.ofSeconds(2));
+        clock.move(Duration.ofMillis(500));
+        acquire("gw1", one);
+        renew("gw1", 2, 1, one);
+        renew("gw1", 2, 0, one);
+        activity();
+
+        IdleActors.moveTime(actors.system().executionContext(), () -> {
+            clock.move(Duration.ofMillis(500));
+            time.timePasses(Duration.ofSeconds(1));
+        });
+        activity();
+        pass(IDLE.dividedBy(2));
+        database.expectNoMessage(Duration.ZERO);
+    }
+
+    @Test
+    void givenAnotherWriterOrNoIdleTimeout_whenAskedIfUnused_thenNothingIsReported() {
+        ready(2);
+        askIfUnused();
+        ready(3);
+        pass(Duration.ofSeconds(4));
+        pools.tell(new PoolsCommand.SetIdleTimeout(Duration.ZERO));
+        askIfUnused();
+        pass(Duration.ofSeconds(4));
+
+        database.expectNoMessage(Duration.ZERO);
+    }
+
     @Test
     void givenNoWriter_whenAHealthCheckComes_thenItIsRefusedAndWakesNothing() {
         gateway(new LeaseCommand.Acquire("gw1", true, Optional.empty(), one.ref()));

@@ -162,6 +162,8 @@ record CommandRouter(
                         database,
                         parts.status.acceptAfter(Step.act(() -> parts.jobs.onDue(due.since())), due.replyTo()));
             case Stop stop -> perform(database, parts.stopping.onStop(database, stop.replyTo()));
+            case Database.SleepIfUnused sleep ->
+                perform(database, parts.stopping.onSleepIfUnused(database, sleep.replyTo()));
             case Disconnect disconnect ->
                 perform(database, parts.stopping.onDisconnect(database, disconnect.replyTo()));
             case Change change -> perform(database, parts.reconfiguration.onChange(database, change));

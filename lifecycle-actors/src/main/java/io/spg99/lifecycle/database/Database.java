@@ -144,6 +144,9 @@ public final class Database extends EventSourcedBehavior<Database.Command, Datab
     /** Stops the writer, or cancels its start; answered at once. */
     public record Stop(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 
+    /** See {@link Databases#sleepIfUnused}; answered at once. */
+    public record SleepIfUnused(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
+
     /** Ends all sessions, also the pooled ones that outlive a stop, and stops the writer; answered at once. */
     public record Disconnect(ActorRef<DatabaseReply> replyTo) implements LifecycleRequest, LifecycleMessage {}
 

@@ -37,6 +37,11 @@ public interface Databases {
 
     CompletionStage<DatabaseReply> stop(String databaseId);
 
+    /** Lets the database sleep before its idle timeout if it has no client in a few seconds. It may do nothing. */
+    default CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
+        return describe(databaseId);
+    }
+
     /** Like {@link #stop}, but also ends the pooled sessions. Only a node of format 7 knows this request. */
     default CompletionStage<DatabaseReply> disconnect(String databaseId) {
         return stop(databaseId);

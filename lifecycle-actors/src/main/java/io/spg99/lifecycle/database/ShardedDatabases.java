@@ -50,6 +50,9 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     /** The role of the nodes that can read {@link Database.ClientWaits}. Older programs ignore it. */
     public static final String NAMES_CLIENTS = "names-waiting-clients";
 
+    /** The role of the nodes that can read {@link Database.SleepIfUnused}. Older programs ignore it. */
+    public static final String SLEEPS_IF_UNUSED = "sleeps-if-unused";
+
     private static final Duration LIST_LIMIT = Duration.ofSeconds(5);
 
     /** More would tell an operator nothing new. */
@@ -158,9 +161,13 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
 
     @Override
     public void nameWaiting(String databaseId, ClientOrigin client) {
-        if (cluster.state().members().forall(member -> !member.hasRole(ROLE) || member.hasRole(NAMES_CLIENTS))) {
+        if (allHostsHave(NAMES_CLIENTS)) {
             sharding.entityRefFor(Database.KEY, databaseId).tell(new Database.ClientWaits(client));
         }
+    }
+
+    private boolean allHostsHave(String role) {
+        return cluster.state().members().forall(member -> !member.hasRole(ROLE) || member.hasRole(role));
     }
 
     @Override
@@ -212,6 +219,13 @@ public final class ShardedDatabases implements Databases, Histories, DatabaseLea
     @Override
     public CompletionStage<DatabaseReply> stop(String databaseId) {
         return askRepeatable(databaseId, Database.Stop::new, askTimeout);
+    }
+
+    @Override
+    public CompletionStage<DatabaseReply> sleepIfUnused(String databaseId) {
+        return allHostsHave(SLEEPS_IF_UNUSED)
+                ? askRepeatable(databaseId, Database.SleepIfUnused::new, askTimeout)
+                : describe(databaseId);
     }
 
     @Override

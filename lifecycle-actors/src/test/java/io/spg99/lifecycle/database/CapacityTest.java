@@ -185,6 +185,27 @@ class CapacityTest {
     }
 
     @Test
+    void givenARequestToSleepIfUnused_thenTheWriterStopsOnlyWhenThePoolsReportIt() {
+        world.wake(2);
+        world.timePasses(Duration.ofSeconds(15));
+
+        world.database.tell(new Database.SleepIfUnused(world.replies.getRef()));
+        world.accepted();
+        world.expectPools(PoolsCommand.ReportIfUnused.class);
+        world.generation.expectNoMessage(Duration.ZERO);
+        world.say(new PoolsEvent.Idle(2));
+        world.generation.expectMessage(GenerationCommand.Maintain.INSTANCE);
+        world.say(new GenerationEvent.Maintained(2));
+        world.generation.expectMessage(GenerationCommand.Stop.INSTANCE);
+        world.ended(2, "stopped");
+        world.expectState("stopped");
+
+        world.awaitIdle();
+        assertTrue(world.catalog.changes.stream()
+                .anyMatch(change -> change.reason().endsWith("an early sleep was requested")));
+    }
+
+    @Test
     void givenReadersThatHaveLeft_whenTheNodeIsFull_thenTheReplicasEndAndTheWriterSleepsAfterThem() {
         world.wake(2);
         world.countsMemory.set(true);

@@ -71,6 +71,9 @@ public final class Stopping {
     /** The pools have not yet answered the freeze that precedes a sleep. */
     private boolean freezingForSleep;
 
+    /** The last generation that was asked to sleep early; 0 if none was. */
+    private int askedToSleep;
+
     public Stopping(
             DatabaseContext actor,
             RetryingRequests requests,
@@ -135,6 +138,15 @@ public final class Stopping {
         }
     }
 
+    /** The pools then report as at the idle timeout, so all that keeps a database awake still does. */
+    public Step.Go onSleepIfUnused(Existing database, ActorRef<DatabaseReply> replyTo) {
+        Step.Go ask = Step.act(() -> {
+            askedToSleep = database.generation();
+            pools.tell(PoolsCommand.ReportIfUnused.INSTANCE);
+        });
+        return status.acceptAfter(ask, replyTo);
+    }
+
     public Step.Go onIdle(Existing database, Idle idle) {
         if (demand.hasJobs()) {
             demand.markOnlyJobs();
@@ -178,8 +190,16 @@ public final class Stopping {
         if (sleeps && demand.hasJobs()) {
             return Step.act(demand::markOnlyJobs);
         }
-        String reason = demand.isOnlyForJobs() ? "its scheduled jobs have ended" : StopCause.IDLE.reason();
-        return sleeps && !freezingForSleep ? freezeForSleep(database, reason) : Step.NOTHING;
+        return sleeps && !freezingForSleep ? freezeForSleep(database, whySleep(database)) : Step.NOTHING;
+    }
+
+    private String whySleep(Existing database) {
+        if (demand.isOnlyForJobs()) {
+            return "its scheduled jobs have ended";
+        }
+        return askedToSleep == database.generation()
+                ? "no client uses it, and an early sleep was requested"
+                : StopCause.IDLE.reason();
     }
 
     /** A Gateway with a lease begins a transaction without asking, and the stop would cut that transaction off. */

@@ -29,8 +29,8 @@ final class ExportCommand {
         try (ExportBranch branch = new ExportBranch(call);
                 NewFile file = NewFile.begin(call.caller().directory().resolve(path), call.has("--force"))) {
             progress.say("Creating the temporary branch %s.".formatted(branch.name()));
-            Moment resolved =
-                    moment.resolved(branch.create(moment, ExportBranch.RENEWAL).get("branched_at"));
+            Moment resolved = moment.resolved(
+                    branch.create(moment, TemporaryBranch.RENEWAL).get("branched_at"));
             // The moment can be on another version than the database is now.
             Endpoint server = Dsn.of(call, branch.name(), Optional.empty()).endpoint();
             Export.Result result = Export.run(

@@ -4,8 +4,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +13,6 @@ import java.util.function.Consumer;
 /** One run of a program of PostgreSQL. The program does not outlive this object or this process. */
 final class RunningProgram implements AutoCloseable {
 
-    private static final Path SETPRIV = Path.of("/usr/bin/setpriv");
     private static final int ERROR_LINES = 4;
     private static final int LINE_LENGTH = 300;
 
@@ -26,10 +23,7 @@ final class RunningProgram implements AutoCloseable {
 
     RunningProgram(String name, ProcessBuilder builder, Consumer<String> messages) {
         this.name = name;
-        // With this, the kernel ends the program after kill -9 of this process. Older versions lack the option.
-        if (ParentDeath.SUPPORTED) {
-            builder.command().addAll(0, ParentDeath.PREFIX);
-        }
+        ParentDeath.arrange(builder);
         try {
             process = builder.start();
             process.getOutputStream().close();
@@ -38,21 +32,6 @@ final class RunningProgram implements AutoCloseable {
         }
         atExit = new AtExit(this::end);
         error = new Background<>("cannot read the messages of " + name, () -> firstError(messages));
-    }
-
-    private static final class ParentDeath {
-        static final List<String> PREFIX = List.of(SETPRIV.toString(), "--pdeathsig", "TERM");
-        static final boolean SUPPORTED = Files.isExecutable(SETPRIV) && works();
-
-        private static boolean works() {
-            List<String> command = new ArrayList<>(PREFIX);
-            command.add("true");
-            try {
-                return new ProcessBuilder(command).start().onExit().join().exitValue() == 0;
-            } catch (IOException e) {
-                return false;
-            }
-        }
     }
 
     /** Returns the first error with the lines after it, or else the last line. */

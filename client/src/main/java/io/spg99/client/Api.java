@@ -14,19 +14,24 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
 
 /**
  * HTTP API v2 of one server. It uses the JDK's older client, which starts in a third of the time that the newer one takes; only
@@ -39,6 +44,8 @@ final class Api {
 
     /** The most that the API gives at once. */
     private static final int PAGE = 500;
+
+    private static final int PAGE_OVERLAP = 20;
 
     private static final int CONNECT_MILLIS = 5_000;
 
@@ -53,6 +60,7 @@ final class Api {
     private final Server server;
     private final Command command;
     private final ServerClock clock = new ServerClock();
+    private Optional<SSLSocketFactory> sockets = Optional.empty();
 
     /** @param command the command in whose terms errors are told */
     Api(Server server, Command command) {
@@ -139,6 +147,30 @@ final class Api {
         }
     }
 
+    /**
+     * Gives each item of a list once, also if others are deleted between two pages. The items must have an ID, and the
+     * list must be in the order of their creation.
+     */
+    void forEach(String path, Consumer<Json> action) {
+        Set<String> seen = new HashSet<>();
+        int offset = 0;
+        while (true) {
+            Json page = get(query(path, "limit", "" + PAGE, "offset", "" + offset));
+            List<Json> items = page.items("items");
+            if (offset > 0
+                    && (items.isEmpty() || !seen.contains(items.getFirst().text("id")))) {
+                // So many were deleted that unseen items may have moved to the page before.
+                offset = Math.max(0, offset - PAGE);
+                continue;
+            }
+            items.stream().filter(item -> seen.add(item.text("id"))).forEach(action);
+            if (items.size() < PAGE) {
+                return;
+            }
+            offset += PAGE - PAGE_OVERLAP;
+        }
+    }
+
     /** @throws Failure with the server's message, if the status is not 2xx */
     Json call(String method, String path, Json body) {
         Answer answer = send(method, path, body.isNull() ? "" : body.line());
@@ -194,8 +226,7 @@ final class Api {
         HttpURLConnection connection =
                 (HttpURLConnection) URI.create(server.url() + path).toURL().openConnection();
         if (connection instanceof HttpsURLConnection secured) {
-            server.apiCa()
-                    .ifPresent(ca -> secured.setSSLSocketFactory(Trust.in(ca).getSocketFactory()));
+            server.apiCa().ifPresent(ca -> secured.setSSLSocketFactory(sockets(ca)));
         }
         connection.setRequestMethod(method);
         connection.setConnectTimeout(CONNECT_MILLIS);
@@ -213,6 +244,13 @@ final class Api {
             connection.setRequestProperty("Authorization", "Bearer " + server.key());
         }
         return connection;
+    }
+
+    /** The JDK reuses a connection only for the same factory. */
+    private synchronized SSLSocketFactory sockets(Path ca) {
+        SSLSocketFactory known = sockets.orElseGet(() -> Trust.in(ca).getSocketFactory());
+        sockets = Optional.of(known);
+        return known;
     }
 
     /** The server's audit log tells the command line from a coding agent by this. */

@@ -18,8 +18,10 @@ final class Call {
     private final Command command;
     private final Caller caller;
     private final List<String> arguments = new ArrayList<>();
+    private final List<String> program = new ArrayList<>();
     private final Map<String, String> options = new HashMap<>();
     private @Nullable Api api;
+    private volatile boolean interrupted;
 
     /** @throws Failure if an option is unknown, has an invalid value, or has two values that do not add up */
     Call(Command command, List<String> words, Caller caller) {
@@ -35,6 +37,10 @@ final class Call {
             if (command.passesOn() && !arguments.isEmpty()) {
                 List<String> rest = words.subList(i, words.size());
                 arguments.addAll(word.equals("--") ? rest.subList(1, rest.size()) : rest);
+                return;
+            }
+            if (command.runsProgram() && word.equals("--")) {
+                program.addAll(words.subList(i + 1, words.size()));
                 return;
             }
             if (onlyArguments || !word.startsWith("-") || word.equals("-")) {
@@ -195,6 +201,20 @@ final class Call {
     /** Returns the arguments after the first one. */
     List<String> otherArguments() {
         return arguments.subList(1, arguments.size());
+    }
+
+    /** Returns the words after {@code --}, for a command that runs a program. */
+    List<String> program() {
+        return program;
+    }
+
+    /** Ends the waits of all threads of this call. An interrupt of a thread would also break its clean-up. */
+    void interrupt() {
+        interrupted = true;
+    }
+
+    boolean isInterrupted() {
+        return interrupted;
     }
 
     DatabaseName database() {

@@ -138,6 +138,10 @@ final class Cells {
                 .replaceAll("$1…@");
     }
 
+    static boolean hasApiKey(String text) {
+        return API_KEY.matcher(text).find();
+    }
+
     /** Embeddings and isolates turn round what follows them. */
     static boolean isDirection(int c) {
         return in(c, 0x202A, 0x202E) || in(c, 0x2066, 0x2069);
@@ -145,8 +149,12 @@ final class Cells {
 
     /** Lines of cells, two spaces between columns and none at the end. */
     static String align(List<List<String>> lines, boolean colours) {
-        int columns = lines.isEmpty() ? 0 : lines.getFirst().size();
-        int[] widths = new int[columns];
+        return align(lines, new int[lines.isEmpty() ? 0 : lines.getFirst().size()], colours);
+    }
+
+    /** Continues a table. The {@code widths} are those of the earlier lines, and grow with these. */
+    static String align(List<List<String>> lines, int[] widths, boolean colours) {
+        int columns = widths.length;
         for (List<String> line : lines) {
             for (int i = 0; i < columns; i++) {
                 widths[i] = Math.max(widths[i], width(line.get(i)));

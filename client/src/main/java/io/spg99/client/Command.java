@@ -10,7 +10,8 @@ import java.util.stream.Stream;
  * One command of the client, with its help text and its action.
  *
  * @param name      one or two words; commands with the same first word form a group
- * @param arguments the names of the arguments, in brackets if optional; {@code [ARGS...]} takes all remaining words
+ * @param arguments the names of the arguments, in brackets if optional; {@code [ARGS...]} takes all remaining words,
+ *     and {@link #PROGRAM} those after {@code --}
  * @param examples  command lines for the help page, each starting with "spg99"
  */
 record Command(
@@ -53,6 +54,8 @@ record Command(
         }
     }
 
+    static final String PROGRAM = "[-- PROGRAM]";
+
     /** The options that every command has. */
     static final List<Option> COMMON = List.of(
             Option.of("-o, --output table|json|yaml", "The output format (default: table)."),
@@ -88,7 +91,13 @@ record Command(
     }
 
     List<String> argumentNames() {
-        return arguments.isEmpty() ? List.of() : Arrays.asList(arguments.split(" "));
+        String names = arguments.replace(PROGRAM, "").strip();
+        return names.isEmpty() ? List.of() : Arrays.asList(names.split(" "));
+    }
+
+    /** Whether the words after {@code --} are a program with its arguments. */
+    boolean runsProgram() {
+        return arguments.endsWith(PROGRAM);
     }
 
     /** Whether the words after its first argument belong to another program. */
@@ -96,8 +105,13 @@ record Command(
         return arguments.endsWith("...]");
     }
 
+    /** A command's own option replaces a common one of the same name. */
     Stream<Option> allOptions() {
-        return Stream.concat(options.stream(), COMMON.stream());
+        return Stream.concat(
+                options.stream(),
+                COMMON.stream()
+                        .filter(common ->
+                                options.stream().noneMatch(own -> own.name().equals(common.name()))));
     }
 
     Optional<Option> find(String option) {

@@ -127,7 +127,7 @@ final class Completion {
     private static Stream<String> values(String kind, List<String> choices, String last, Call call) {
         return switch (kind) {
             case "TENANT" -> tenants(call);
-            case "TENANT/DB", "TENANT[/DB]" -> {
+            case "TENANT/DB", "TENANT[/DB]", "PATTERN" -> {
                 int slash = last.indexOf('/');
                 yield slash < 0
                         ? tenants(call).map(tenant -> tenant + "/")

@@ -54,6 +54,17 @@ record Dsn(
         Json credentials =
                 call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
         String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
+        return parse(call, name, uri, credentials, gateways);
+    }
+
+    /** Takes one request less than {@link #of}, for a database that is known to exist. */
+    static Dsn ofExisting(Call call, DatabaseName name) {
+        Json credentials = call.api().get(name.path() + "/credentials");
+        return parse(call, name, credentials.text("dsn"), credentials, Optional.empty());
+    }
+
+    private static Dsn parse(
+            Call call, DatabaseName name, String uri, Json credentials, Optional<GatewayList> gateways) {
         URI parts = URI.create(uri);
         String[] login = String.valueOf(parts.getUserInfo()).split(":", 2);
         if (parts.getHost() == null || login.length != 2) {
@@ -143,14 +154,7 @@ record Dsn(
     private String as(String form, DatabaseName name) {
         return switch (form) {
             case "env" -> environment().map(pair -> pair + "\n").collect(Collectors.joining());
-            case "jdbc" ->
-                "jdbc:postgresql://%s/%s?user=%s&password=%s&sslmode=require%s"
-                        .formatted(
-                                gateways.map(GatewayList::authority).orElse(host + ":" + port),
-                                database,
-                                user,
-                                URLEncoder.encode(password, StandardCharsets.UTF_8),
-                                gateways.isPresent() ? "&" + GatewayList.JDBC : "");
+            case "jdbc" -> jdbc();
             case "node" -> node();
             case "python" -> """
                     import psycopg
@@ -185,6 +189,16 @@ record Dsn(
             case "k8s-secret" -> secret(name);
             default -> uri;
         };
+    }
+
+    String jdbc() {
+        return "jdbc:postgresql://%s/%s?user=%s&password=%s&sslmode=require%s"
+                .formatted(
+                        gateways.map(GatewayList::authority).orElse(host + ":" + port),
+                        database,
+                        user,
+                        URLEncoder.encode(password, StandardCharsets.UTF_8),
+                        gateways.isPresent() ? "&" + GatewayList.JDBC : "");
     }
 
     private String pgpass(String gatewayHost, String gatewayPort) {
@@ -226,7 +240,7 @@ record Dsn(
     }
 
     /** The environment variables that libpq, and so every PostgreSQL client program, reads. */
-    private Stream<String> variables() {
+    Stream<String> variables() {
         return Stream.concat(
                 gateways.map(GatewayList::variables).orElseGet(() -> Stream.of("PGHOST=" + host, "PGPORT=" + port)),
                 Stream.of("PGUSER=" + user, "PGPASSWORD=" + password, "PGDATABASE=" + database, "PGSSLMODE=require"));

@@ -46,7 +46,7 @@ public final class Main {
                         PointCommands.all().stream(),
                         Stream.of(OperationCommands.list(), OperationCommands.cancel()),
                         TimelineCommands.all().stream(),
-                        Stream.of(ApplyCommand.command(), McpCommand.command()),
+                        Stream.of(EachCommand.command(), ApplyCommand.command(), McpCommand.command()),
                         ProfileCommands.all().stream(),
                         Stream.of(Completion.command(), Completion.candidates()))
                 .flatMap(all -> all)

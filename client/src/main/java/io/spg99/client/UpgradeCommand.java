@@ -3,6 +3,7 @@ package io.spg99.client;
 import io.spg99.settings.Plural;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -31,7 +32,9 @@ final class UpgradeCommand {
     private static void run(Call call) {
         DatabaseName name = call.database();
         String to = call.required("--to");
-        Json report = call.has("--check") ? check(call, request(call)) : checkWithoutTrial(call);
+        Json report = call.has("--check")
+                ? check(call, request(call))
+                : checkWithoutTrial(call, path(call), () -> request(call));
         List<Json> obstacles = report.items("obstacles");
         if (call.has("--check") || !obstacles.isEmpty()) {
             print(call, report);
@@ -85,15 +88,14 @@ final class UpgradeCommand {
     }
 
     /** The upgrade makes a whole trial anyway. An older server makes none, and does not know the field. */
-    private static Json checkWithoutTrial(Call call) {
-        String path = path(call);
-        Json request = request(call).with("check", true).with(TRIAL, false);
-        Api.Answer answer = call.api().send("POST", path, request.line());
+    static Json checkWithoutTrial(Call call, String path, Supplier<Json> request) {
+        Json withoutTrial = request.get().with("check", true).with(TRIAL, false);
+        Api.Answer answer = call.api().send("POST", path, withoutTrial.line());
         if (answer.good()) {
             return Json.parse(answer.text());
         }
         if (Refusals.isUnknownField(answer, TRIAL)) {
-            return post(call, request(call).with("check", true));
+            return call.api().post(path, request.get().with("check", true));
         }
         throw call.api().failure(path, answer);
     }

@@ -23,8 +23,7 @@ final class Watch {
     /** A branch or a restore replays WAL, which takes long if the snapshots are far behind. */
     private static final String LONG_LIMIT = "30m";
 
-    private static final Command.Option LONG_TIMEOUT = Command.Option.of(
-            "--timeout TIME", "Stop waiting after this long, with exit code 5 (default: " + LONG_LIMIT + ").");
+    private static final String LONG_DEFAULT = " (default: " + LONG_LIMIT + ").";
 
     private Watch() {}
 
@@ -37,13 +36,22 @@ final class Watch {
 
     /** Adds the options of a command that waits in any case. Scripts pass {@code --wait} to it out of habit. */
     static Command always(Command command) {
-        return command.option("--wait", "Has no effect: this command always waits until it is complete.")
-                .option(LONG_TIMEOUT.form(), LONG_TIMEOUT.description());
+        return withLongTimeout(
+                command.option("--wait", "Has no effect: this command always waits until it is complete."),
+                "Stop waiting after this long, with exit code 5");
+    }
+
+    static Command withLongTimeout(Command command, String description) {
+        return command.option("--timeout TIME", description + LONG_DEFAULT);
     }
 
     /** Returns how long a command waits without {@code --timeout}. */
     static String defaultLimit(Command command) {
-        return command.options().contains(LONG_TIMEOUT) ? LONG_LIMIT : SHORT_LIMIT;
+        return command.find("--timeout")
+                        .filter(option -> option.description().endsWith(LONG_DEFAULT))
+                        .isPresent()
+                ? LONG_LIMIT
+                : SHORT_LIMIT;
     }
 
     static boolean wanted(Call call) {
@@ -124,6 +132,9 @@ final class Watch {
             before = state;
             if (done.test(now)) {
                 return now;
+            }
+            if (call.isInterrupted()) {
+                throw Failure.waitedInVain("the command was interrupted while %s was %s".formatted(what, state));
             }
             if (System.nanoTime() > end) {
                 throw Failure.waitedInVain(

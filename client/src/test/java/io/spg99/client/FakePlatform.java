@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +51,13 @@ final class FakePlatform implements AutoCloseable {
 
     /** Given in place of any other answer, by path. */
     final Map<String, Api.Answer> answers = new HashMap<>();
+
+    /** Answers a request in place of this class, unless it returns empty. */
+    interface Routes {
+        Optional<Api.Answer> answer(String method, URI uri, Json body) throws IOException;
+    }
+
+    volatile Routes moreRoutes = (method, uri, body) -> Optional.empty();
 
     FakePlatform() throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -117,6 +125,11 @@ final class FakePlatform implements AutoCloseable {
         String path = exchange.getRequestURI().getPath().replace("/id-", "/");
         String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
         Api.Answer answer = answers.get(path);
+        if (answer == null) {
+            answer = moreRoutes
+                    .answer(method, exchange.getRequestURI(), Json.parse(body))
+                    .orElse(null);
+        }
         if (answer == null) {
             boolean open = path.equals("/v2/openapi.json");
             answer = open

@@ -40,6 +40,7 @@ class RepeatedOptionsTest {
                         "--allowed-addresses",
                         "--can",
                         "--exclude-extension",
+                        "--env",
                         "--exclude-schema",
                         "--preload-libraries",
                         "--roles"),

@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /** Tells the user what a long command is doing. */
@@ -40,7 +41,12 @@ public final class Progress {
      * @param doneBytes is called on another thread
      */
     public Step step(String name, long totalBytes, LongSupplier doneBytes) {
-        return new Step(name, totalBytes, doneBytes);
+        return step(name, elapsed -> state(doneBytes.getAsLong(), totalBytes, elapsed));
+    }
+
+    /** @param state describes the step after the time that has elapsed; it is called on another thread */
+    public Step step(String name, Function<Duration, String> state) {
+        return new Step(name, state);
     }
 
     public interface Work<E extends Exception> {
@@ -51,18 +57,17 @@ public final class Progress {
         private final long began = System.nanoTime();
         private final CountDownLatch ended = new CountDownLatch(1);
 
-        private Step(String name, long total, LongSupplier done) {
+        private Step(String name, Function<Duration, String> state) {
             synchronized (Progress.this) {
                 status.accept(name);
             }
-            Thread.ofPlatform().daemon().start(() -> report(name, total, done));
+            Thread.ofPlatform().daemon().start(() -> report(name, state));
         }
 
-        private void report(String name, long total, LongSupplier done) {
+        private void report(String name, Function<Duration, String> state) {
             try {
                 while (!ended.await(interval.toMillis(), TimeUnit.MILLISECONDS)) {
-                    String line =
-                            name + ": " + state(done.getAsLong(), total, Duration.ofNanos(System.nanoTime() - began));
+                    String line = name + ": " + state.apply(Duration.ofNanos(System.nanoTime() - began));
                     synchronized (Progress.this) {
                         if (ended.getCount() > 0) {
                             status.accept(line);

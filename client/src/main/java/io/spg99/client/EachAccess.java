@@ -1,0 +1,130 @@
+package io.spg99.client;
+
+import io.spg99.client.EachResult.Status;
+import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.transfer.Progress;
+import java.net.HttpURLConnection;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/** The requests of {@code spg99 each} about one database. They wait for a platform that is restarting. */
+final class EachAccess {
+
+    static final Duration PAUSE = Duration.ofMillis(250);
+
+    private static final Duration OUTAGE_LIMIT = Duration.ofMinutes(1);
+
+    private static final int TOO_MANY_REQUESTS = 429;
+
+    private static final String NOW = "SELECT pg_catalog.to_char(pg_catalog.timezone('UTC',"
+            + " pg_catalog.clock_timestamp()), 'YYYY-MM-DD\"T\"HH24:MI:SS.US\"Z\"') AS now";
+
+    private final Call call;
+    private final Progress progress;
+
+    /** Whether the server has refused to let a database sleep early, as it then does for all. */
+    private final AtomicBoolean staysAwake = new AtomicBoolean();
+
+    EachAccess(Call call, Progress progress) {
+        this.call = call;
+        this.progress = progress;
+    }
+
+    /** Repeats a harmless request while the platform is unavailable. */
+    <T> T patiently(Supplier<T> request) {
+        long end = System.nanoTime()
+                + Collections.min(List.of(OUTAGE_LIMIT, call.patience())).toNanos();
+        while (true) {
+            try {
+                return request.get();
+            } catch (Failure e) {
+                if (!e.isTemporary() || call.isInterrupted() || System.nanoTime() - end > 0) {
+                    throw e;
+                }
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        }
+    }
+
+    /** Gives the work the database's present name and fields, unless it was deleted since it was listed. */
+    EachResult ifExists(Selected database, BiFunction<DatabaseName, Json, EachResult> work) {
+        String path = database.name().listPath() + Api.path(database.id());
+        Optional<Json> found = Watch.until(
+                        call,
+                        database.name().toString(),
+                        Json.NULL,
+                        () -> patiently(() -> call.api().find(path)),
+                        now -> now.filter(EachAccess::isBeingCreated).isEmpty())
+                .filter(now -> !now.text("state").equals("deleting"));
+        if (found.isEmpty()) {
+            return EachResult.of(database, Status.DELETED);
+        }
+        return found.get().isNull("import")
+                ? work.apply(Selected.of(found.get()).name(), found.get())
+                : EachResult.failed(database, "its import is unfinished");
+    }
+
+    private static boolean isBeingCreated(Json database) {
+        return database.text("state").equals("creating") && database.isNull("import");
+    }
+
+    Dsn dsn(DatabaseName name) {
+        return patiently(() -> Dsn.ofExisting(call, name));
+    }
+
+    /**
+     * Wakes the database, and returns the time of the clock that dates its commits. The API's time has only whole
+     * seconds, so a restore to it would keep a part of the run, or lose earlier commits.
+     */
+    Instant now(DatabaseName name) {
+        String path = name.path() + "/sql";
+        return patiently(() -> {
+            Api.Answer answer = call.api()
+                    .send("POST", path, Json.object().with("query", NOW).line());
+            if (answer.status() == TOO_MANY_REQUESTS) {
+                throw Failure.unavailable(answer.json().text("message"));
+            }
+            if (!answer.good()) {
+                throw call.api().failure(path, answer);
+            }
+            return Instant.parse(answer.json().items("rows").getFirst().text("now"));
+        });
+    }
+
+    /** Does work that wakes a database, and then lets that sleep early if it was asleep before. */
+    EachResult waking(DatabaseName name, Json before, Supplier<EachResult> work) {
+        try {
+            return work.get();
+        } finally {
+            if (List.of("stopped", "stopping").contains(before.text("state"))) {
+                letSleep(name);
+            }
+        }
+    }
+
+    /** A stop would end the transactions of a customer who has connected meanwhile. */
+    void letSleep(DatabaseName name) {
+        if (staysAwake.get()) {
+            return;
+        }
+        try {
+            Api.Answer answer = call.api().send("POST", name.path() + "/sleep-if-unused", "");
+            boolean forbidden = answer.status() == HttpURLConnection.HTTP_FORBIDDEN;
+            boolean unknown = answer.status() == HttpURLConnection.HTTP_NOT_FOUND
+                    && Refusals.missing(answer).isEmpty();
+            if ((forbidden || unknown) && !staysAwake.getAndSet(true)) {
+                progress.say("The databases stay awake for their idle timeout, because %s."
+                        .formatted(forbidden ? "the API key lacks can_scale" : "the server is of an older release"));
+            }
+        } catch (Failure e) {
+            // The database then sleeps after its idle timeout.
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.spg99.client;
+
+import io.spg99.client.EachResult.Status;
+import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.each.UserProgram;
+import io.spg99.client.transfer.Progress;
+import io.spg99.settings.Durations;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** The task of {@code spg99 each -- PROGRAM}. */
+final class EachProgram implements EachTask {
+
+    private final Call call;
+    private final Progress progress;
+    private final EachAccess access;
+    private final EachLauncher launcher;
+    private final UserProgram program;
+
+    private final AtomicBoolean saidWithheld = new AtomicBoolean();
+    private volatile boolean hasConnected;
+
+    EachProgram(Call call, Progress progress, EachAccess access, EachLauncher launcher) {
+        this.call = call;
+        this.progress = progress;
+        this.access = access;
+        this.launcher = launcher;
+        this.program = launcher.find(call.program());
+    }
+
+    @Override
+    public Json identity() {
+        return Json.list(shownWords().stream().map(Json::of).toList());
+    }
+
+    /** Leaves out what looks like a password, also as the word after an option. */
+    private List<String> shownWords() {
+        List<String> words = call.program();
+        String[] shown = new String[words.size()];
+        for (int i = 0; i < shown.length; i++) {
+            shown[i] = i > 0 && words.get(i - 1).matches("(?i)--?[\\w.-]*password")
+                    ? "…"
+                    : Cells.message(words.get(i)).replaceAll("(?i)(password)(=[^\\s&;]+| +'[^']*')", "$1…");
+        }
+        return List.of(shown);
+    }
+
+    @Override
+    public String question(String databases) {
+        return "Run '%s' on %s?".formatted(String.join(" ", shownWords()), databases);
+    }
+
+    @Override
+    public boolean isTrusted() {
+        return hasConnected;
+    }
+
+    @Override
+    public EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches) {
+        Path log = launcher.log(name, ".rehearsal.log");
+        Dsn original = access.dsn(name);
+        return branches.rehearse(name, fields, Json.object(), (branch, made) -> {
+            Dsn dsn = access.dsn(branch);
+            Set<String> withheld = new TreeSet<>();
+            long began = System.nanoTime();
+            UserProgram.Exit exit = launcher.rehearse(program, name, original, dsn, log, withheld);
+            if (!withheld.isEmpty() && !saidWithheld.getAndSet(true)) {
+                progress.say("Rehearsals do not get these variables, which have the password of an original: %s."
+                        .formatted(String.join(", ", withheld)));
+            }
+            if (call.isInterrupted()) {
+                return EachResult.of(database, Status.NOT_RUN);
+            }
+            EachResult result = EachResult.of(database, Status.UNKNOWN)
+                    .with("log", log.toString())
+                    .timedFrom(began)
+                    .ended(exit.end() == UserProgram.End.SUCCEEDED ? Status.SUCCEEDED : Status.FAILED, exit.error());
+            return hasConnected ? result : requireWoken(branch, made, result);
+        });
+    }
+
+    /** Each wake begins a generation. */
+    private EachResult requireWoken(DatabaseName branch, Json made, EachResult result) {
+        Json now = access.patiently(() -> call.api().get(branch.path()));
+        if (now.number("generation") > made.number("generation")) {
+            hasConnected = true;
+            return result;
+        }
+        String error = result.details().text("error");
+        return result.ended(Status.FAILED, error.isEmpty() ? "the program has not connected to its branch" : error)
+                .with(NEVER_CONNECTED, true);
+    }
+
+    @Override
+    public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
+        Path log = launcher.log(name, ".log");
+        Dsn dsn = access.dsn(name);
+        EachResult begun = withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, access.now(name))
+                .with("log", log.toString());
+        begins.accept(begun);
+        long began = System.nanoTime();
+        UserProgram.Exit exit = launcher.run(program, name, dsn, log);
+        Status status = switch (exit.end()) {
+            case SUCCEEDED -> Status.SUCCEEDED;
+            case FAILED -> Status.FAILED;
+            case INTERRUPTED -> Status.UNKNOWN;
+        };
+        return begun.timedFrom(began).ended(status, exit.error());
+    }
+
+    private EachResult withRestore(EachResult result, DatabaseName name, Json fields, Instant now) {
+        Duration retention =
+                Durations.parse(fields.text(HistoryRetention.FIELD)).orElse(Duration.ZERO);
+        EachResult dated = result.with("started_at", now.toString());
+        return retention.isZero()
+                ? dated
+                : dated.with("restore", EachReport.command(call, "db restore %s --at " + now, name))
+                        .with(
+                                "restore_until",
+                                now.plus(retention)
+                                        .truncatedTo(ChronoUnit.SECONDS)
+                                        .toString());
+    }
+}

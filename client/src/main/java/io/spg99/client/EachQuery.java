@@ -1,0 +1,112 @@
+package io.spg99.client;
+
+import io.spg99.client.EachResult.Status;
+import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.each.ReadOnlyQuery;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.settings.Plural;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/** {@code spg99 each --sql}. Several databases run the query at a time, and print their rows in the selection's order. */
+final class EachQuery {
+
+    private final Call call;
+    private final Progress progress;
+    private final EachAccess access;
+    private final List<Selected> databases;
+    private final EachRows rows;
+
+    /** The position of the database that may print. */
+    private int turn;
+
+    private EachQuery(Call call, List<Selected> databases) {
+        this.call = call;
+        this.progress = ImportCommand.progress(call.caller());
+        this.access = new EachAccess(call, progress);
+        this.databases = databases;
+        this.rows = new EachRows(
+                call.output(), databases.stream().map(Selected::name).toList());
+    }
+
+    static void run(Call call) throws IOException {
+        List<Selected> databases = new EachSelection(call).select();
+        if (call.has("--dry-run")) {
+            EachReport.printPlan(
+                    call,
+                    databases.stream()
+                            .map(database -> EachResult.of(database, Status.NOT_RUN))
+                            .toList(),
+                    databases);
+        } else {
+            new EachQuery(call, databases).run();
+        }
+    }
+
+    private void run() {
+        EachStage stage = new EachStage(call, progress, "Querying", databases.size(), Integer.MAX_VALUE);
+        try (stage) {
+            stage.run(databases, EachCommand.parallel(call), this::queryInTurn);
+        }
+        rows.flush();
+        List<EachResult> results = stage.results().stream()
+                .sorted(Comparator.comparing(result -> result.database().name().toString()))
+                .toList();
+        EachReport.failures(call, results).forEach(call::say);
+        long missing =
+                databases.size() - results.stream().filter(EachResult::isDone).count();
+        if (missing > 0) {
+            throw Failure.failed(
+                    "the result lacks rows of %d of %s".formatted(missing, Plural.of(databases.size(), "database")));
+        }
+    }
+
+    private EachResult queryInTurn(Selected database) {
+        try {
+            return access.ifExists(
+                    database, (name, fields) -> access.waking(name, fields, () -> query(database, name)));
+        } finally {
+            awaitTurn(database);
+            passTurn();
+        }
+    }
+
+    /** A short result is read before the wait, so that its session holds no locks meanwhile. */
+    private EachResult query(Selected database, DatabaseName name) {
+        try (ReadOnlyQuery query = ReadOnlyQuery.run(access.dsn(name).endpoint(), call.required("--sql"))) {
+            List<List<Optional<String>>> batch = query.next();
+            awaitTurn(database);
+            do {
+                // The line of progress must not get between the rows.
+                synchronized (progress) {
+                    ImportCommand.clearStatus(call.caller());
+                    rows.print(database.name(), query.columns(), batch);
+                }
+                batch = query.next();
+            } while (!batch.isEmpty());
+            return EachResult.of(database, Status.SUCCEEDED);
+        } catch (TransferFailure e) {
+            return EachResult.failed(database, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The wait ends, because the stage begins the databases in this order, and each one passes its turn on. */
+    private synchronized void awaitTurn(Selected database) {
+        try {
+            while (!databases.get(turn).equals(database)) {
+                wait();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException("interrupted", e);
+        }
+    }
+
+    private synchronized void passTurn() {
+        turn++;
+        notifyAll();
+    }
+}

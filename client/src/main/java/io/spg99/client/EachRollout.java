@@ -1,0 +1,308 @@
+package io.spg99.client;
+
+import io.spg99.client.EachResult.Status;
+import io.spg99.client.EachSelection.Selected;
+import io.spg99.client.each.UserProgram;
+import io.spg99.client.transfer.AtExit;
+import io.spg99.client.transfer.Progress;
+import io.spg99.client.transfer.TransferFailure;
+import io.spg99.settings.Plural;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Takes a task of {@code spg99 each} through its stages: the rehearsal, the canaries, the rest, and the same for the
+ * databases that were created meanwhile. It undoes nothing, because a restore would lose customers' later commits.
+ */
+final class EachRollout {
+
+    /** A platform on which customers sign up all the time would otherwise keep the command running. */
+    private static final int MAX_LISTINGS = 10;
+
+    /** How long Ctrl-C waits for the programs to end and for the branches to be deleted. */
+    private static final Duration EXIT_LIMIT = Duration.ofSeconds(30);
+
+    private final Call call;
+    private final Progress progress;
+    private final EachAccess access;
+    private final EachLauncher launcher;
+    private final EachTask task;
+    private final Optional<UserProgram> check;
+    private final EachSelection selection;
+    private final int parallel;
+
+    /** The latest result of each selected database, by ID. */
+    private final Map<String, EachResult> results = Collections.synchronizedMap(new LinkedHashMap<>());
+
+    private final Map<String, EachResult> rehearsals = new HashMap<>();
+
+    private int canariesLeft;
+    private int failuresLeft;
+
+    private EachRollout(Call call) {
+        this.call = call;
+        this.progress = ImportCommand.progress(call.caller());
+        this.access = new EachAccess(call, progress);
+        this.launcher = new EachLauncher(call);
+        this.task = call.has("--upgrade-to")
+                ? new EachUpgrade(call, access)
+                : new EachProgram(call, progress, access, launcher);
+        this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
+        this.selection = new EachSelection(call);
+        this.parallel = EachCommand.parallel(call);
+        this.canariesLeft = EachCommand.number(call, "--canary", 0, 0);
+        this.failuresLeft = EachCommand.number(call, "--max-failures", 1, 1);
+    }
+
+    static void run(Call call) throws IOException {
+        EachRollout rollout = new EachRollout(call);
+        try (EachState state = EachState.open(call, rollout.task.identity())) {
+            rollout.run(state);
+        }
+    }
+
+    private void run(EachState state) throws IOException {
+        List<Selected> selected = selection.select();
+        selection.remindOfTemplates(selected);
+        List<Selected> pending = admit(selected, state);
+        Optional<EachBranches> branches =
+                EachCommand.rehearses(call) ? Optional.of(new EachBranches(call, access)) : Optional.empty();
+        if (call.has("--dry-run")) {
+            EachReport.printPlan(call, List.copyOf(results.values()), pending);
+            return;
+        }
+        if (!pending.isEmpty()) {
+            String databases = Plural.of(pending.size(), "database") + " on " + call.serverUrl();
+            call.confirm(task.question(call.has("--rehearse-only") ? "branches of " + databases : databases));
+        }
+        CompletableFuture<Boolean> reported = new CompletableFuture<>();
+        AtExit onSignal = new AtExit(() -> {
+            call.interrupt();
+            reported.completeOnTimeout(false, EXIT_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        });
+        try (onSignal) {
+            try {
+                report(runAll(pending, branches, state));
+            } finally {
+                reported.complete(true);
+            }
+        }
+    }
+
+    /** Adds databases to the results, and returns those that need a run or a check. */
+    private List<Selected> admit(List<Selected> databases, EachState state) {
+        List<Selected> pending = new ArrayList<>();
+        for (Selected database : databases) {
+            EachResult before = state.earlier(database)
+                    .filter(earlier -> earlier.status() != Status.FAILED)
+                    .map(earlier -> earlier.with(EachReport.EARLIER, true))
+                    .orElseGet(() -> EachResult.of(database, Status.NOT_RUN));
+            if (results.putIfAbsent(database.id(), before) == null
+                    && before.status() != Status.SUCCEEDED
+                    && (before.status() != Status.UNKNOWN || call.has("--retry"))) {
+                pending.add(database);
+            }
+        }
+        return pending;
+    }
+
+    /** Returns why the command has ended early, unless the results of the originals say that. */
+    private Optional<String> runAll(List<Selected> first, Optional<EachBranches> branches, EachState state) {
+        List<Selected> pending = first;
+        try {
+            for (int listing = 1; !pending.isEmpty(); listing++) {
+                if (branches.isPresent()) {
+                    rehearse(
+                            pending.stream().filter(one -> !needsOnlyCheck(one)).toList(), branches.get());
+                }
+                if (call.has("--rehearse-only") || !change(pending, state)) {
+                    break;
+                }
+                pending = admit(access.patiently(selection::selectAgain), state);
+                if (listing == MAX_LISTINGS) {
+                    break;
+                }
+                if (!pending.isEmpty()) {
+                    progress.say("Created meanwhile: %s.".formatted(Plural.of(pending.size(), "database")));
+                }
+            }
+            return Optional.empty();
+        } catch (Failure | TransferFailure e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private EachResult resultOf(Selected database) {
+        return Objects.requireNonNull(results.get(database.id()));
+    }
+
+    private boolean needsOnlyCheck(Selected database) {
+        return resultOf(database).status() == Status.UNCHECKED && !call.has("--retry");
+    }
+
+    /** @throws Failure unless every rehearsal has succeeded */
+    private void rehearse(List<Selected> databases, EachBranches branches) {
+        if (databases.isEmpty()) {
+            return;
+        }
+        EachStage stage = new EachStage(call, progress, "Rehearsing", databases.size(), Integer.MAX_VALUE);
+        try (stage) {
+            int alone = 0;
+            while (alone < databases.size() && !task.isTrusted() && stage.goesOn() && !neverConnected(stage)) {
+                stage.run(List.of(databases.get(alone++)), 1, database -> rehearse(database, branches));
+            }
+            if (!neverConnected(stage)) {
+                stage.run(
+                        databases.subList(alone, databases.size()), parallel, database -> rehearse(database, branches));
+            }
+        }
+        stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
+        List<EachResult> all = databases.stream()
+                .map(database -> rehearsals.getOrDefault(database.id(), EachResult.of(database, Status.NOT_RUN)))
+                .toList();
+        EachReport.printRehearsals(call, all);
+        if (neverConnected(stage)) {
+            throw Failure.failed("the program has not connected to the branch of its first rehearsal. If it ignores"
+                    + " DATABASE_URL and PGHOST, it may have changed another database: check that, and make it use"
+                    + " these variables");
+        }
+        if (!all.stream().allMatch(EachResult::isDone)) {
+            long failed = all.stream().filter(EachResult::hasFailed).count();
+            throw Failure.failed("the rehearsal has failed for %d of %s, so none of them was changed"
+                    .formatted(failed, Plural.of(all.size(), "database")));
+        }
+    }
+
+    private EachResult rehearse(Selected database, EachBranches branches) {
+        return access.ifExists(database, (name, fields) -> task.rehearse(database, name, fields, branches));
+    }
+
+    private static boolean neverConnected(EachStage stage) {
+        return stage.results().stream().anyMatch(result -> result.details().has(EachTask.NEVER_CONNECTED));
+    }
+
+    /** Runs the canaries and then the rest, and returns whether further databases may follow. */
+    private boolean change(List<Selected> databases, EachState state) {
+        // A canary whose check has not passed stays a canary.
+        List<Selected> ordered = databases.stream()
+                .sorted(Comparator.comparing(database -> resultOf(database).status() != Status.UNCHECKED))
+                .toList();
+        int unchecked = (int) databases.stream()
+                .filter(database -> resultOf(database).status() == Status.UNCHECKED)
+                .count();
+        int canaries = Math.min(ordered.size(), Math.max(canariesLeft, unchecked));
+        canariesLeft = Math.max(0, canariesLeft - canaries);
+        if (canaries > 0) {
+            try (EachStage stage = new EachStage(call, progress, "Running the canaries", canaries, 1)) {
+                if (!change(stage, ordered.subList(0, canaries), true, state)) {
+                    return false;
+                }
+            }
+        }
+        List<Selected> rest = ordered.subList(canaries, ordered.size());
+        if (rest.isEmpty()) {
+            return true;
+        }
+        try (EachStage stage = new EachStage(call, progress, "Running", rest.size(), failuresLeft)) {
+            boolean goesOn = change(stage, rest, false, state);
+            failuresLeft = stage.failuresLeft();
+            return goesOn;
+        }
+    }
+
+    private boolean change(EachStage stage, List<Selected> databases, boolean canaries, EachState state) {
+        try {
+            stage.run(
+                    databases,
+                    canaries ? 1 : parallel,
+                    database -> access.ifExists(
+                            database,
+                            (name, fields) -> access.waking(
+                                    name, fields, () -> change(database, name, fields, canaries, state))));
+        } finally {
+            stage.results().stream()
+                    .filter(result -> result.status() != Status.NOT_RUN)
+                    .forEach(result -> results.put(result.database().id(), result));
+        }
+        return stage.goesOn();
+    }
+
+    private EachResult change(Selected database, DatabaseName name, Json fields, boolean isCanary, EachState state) {
+        EachResult result;
+        if (needsOnlyCheck(database)) {
+            result = resultOf(database).with(EachReport.EARLIER, false).ended(Status.SUCCEEDED, "");
+        } else {
+            result = task.run(database, name, fields, begun -> begin(begun, state));
+        }
+        if (result.status() == Status.SUCCEEDED && isCanary && check.isPresent()) {
+            result = check(check.get(), name, record(result.ended(Status.UNCHECKED, ""), state));
+        }
+        // A failure before the run has changed nothing, so what the file says of an earlier run still holds.
+        boolean hasRun = result.status() != Status.FAILED || result.details().has("started_at");
+        return hasRun ? record(result, state) : result;
+    }
+
+    private void begin(EachResult begun, EachState state) {
+        if (call.isInterrupted()) {
+            throw Failure.failed("interrupted");
+        }
+        record(begun, state);
+    }
+
+    private EachResult record(EachResult result, EachState state) {
+        state.record(result);
+        results.put(result.database().id(), result);
+        return result;
+    }
+
+    private EachResult check(UserProgram command, DatabaseName name, EachResult unchecked) {
+        try {
+            Path log = launcher.log(name, ".log");
+            UserProgram.Exit exit = launcher.run(command, name, access.dsn(name), log);
+            return exit.end() == UserProgram.End.SUCCEEDED
+                    ? unchecked.ended(Status.SUCCEEDED, "")
+                    : unchecked.with("log", log.toString()).ended(Status.UNCHECKED, exit.error());
+        } catch (Failure e) {
+            return unchecked.ended(Status.UNCHECKED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** @throws Failure unless every database has succeeded */
+    private void report(Optional<String> problem) {
+        List<EachResult> all = List.copyOf(results.values());
+        EachReport.print(call, all, rehearsals);
+        launcher.logs().ifPresent(logs -> call.say("The output of each run is in %s.".formatted(logs)));
+        String next = call.has("--state")
+                ? "the same command continues"
+                : "without --state, the same command runs on all of them again";
+        if (call.isInterrupted()) {
+            // The exiting program never gets to print a failure.
+            call.say("spg99: interrupted; " + next);
+            return;
+        }
+        if (problem.isPresent()) {
+            throw Failure.failed(problem.get());
+        }
+        long open = all.stream()
+                .filter(result -> !result.isDone())
+                .filter(result -> !call.has("--rehearse-only") || result.status() != Status.NOT_RUN)
+                .count();
+        if (open > 0) {
+            throw Failure.failed(
+                    "%d of %s did not succeed; %s".formatted(open, Plural.of(all.size(), "database"), next));
+        }
+    }
+}

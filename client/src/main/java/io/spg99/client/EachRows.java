@@ -1,0 +1,143 @@
+package io.spg99.client;
+
+import io.spg99.client.each.ReadOnlyQuery.Column;
+import io.spg99.client.each.ReadOnlyQuery.Kind;
+import io.spg99.settings.CsvField;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Prints the rows of many databases as one result, whose first column names the database. It keeps few rows. */
+final class EachRows {
+
+    private static final String DATABASE = "database";
+
+    /** A table waits for this many rows to choose its widths. A later row that is wider moves the columns. */
+    private static final int FIRST_ROWS = 50;
+
+    private final Output output;
+    private final int nameWidth;
+
+    /** The names of the first database's columns; empty until it has answered. */
+    private Optional<List<String>> header = Optional.empty();
+
+    private final List<List<String>> waiting = new ArrayList<>();
+
+    /** Empty until the table has begun. */
+    private int[] widths = {};
+
+    EachRows(Output output, List<DatabaseName> databases) {
+        this.output = output;
+        this.nameWidth = databases.stream()
+                .mapToInt(name -> name.toString().length())
+                .max()
+                .orElse(0);
+    }
+
+    /** @throws Failure if the columns do not fit the header that is printed already */
+    void print(DatabaseName database, List<Column> columns, List<List<Optional<String>>> rows) {
+        List<String> names = names(columns);
+        switch (output.format()) {
+            case "table" -> {
+                if (isFirst(names)) {
+                    waiting.add(names.stream().map(Cells::plain).toList());
+                }
+                rows.forEach(row -> waiting.add(Stream.concat(
+                                Stream.of(database.toString()),
+                                row.stream()
+                                        .map(value -> value.map(Cells::plain).orElse("-")))
+                        .toList()));
+                if (widths.length > 0 || waiting.size() > FIRST_ROWS) {
+                    flush();
+                }
+            }
+            case "csv" -> {
+                StringBuilder text = new StringBuilder();
+                if (isFirst(names)) {
+                    text.append(names.stream()
+                            .map(name -> CsvField.of(name, false))
+                            .collect(Collectors.joining(",", "", "\r\n")));
+                }
+                rows.forEach(row -> text.append(csv(database, columns, row)));
+                output.raw(
+                        output.caller().terminal().isPresent() ? Cells.plainLines(text.toString()) : text.toString());
+            }
+            default -> rows.forEach(row -> output.next("", json(database, names, columns, row)));
+        }
+    }
+
+    /** A name that is taken gets a number, because JSON would lose one of the two columns. */
+    private static List<String> names(List<Column> columns) {
+        Set<String> names = new LinkedHashSet<>(List.of(DATABASE));
+        for (Column column : columns) {
+            String name = column.name();
+            for (int number = 2; !names.add(name); number++) {
+                name = column.name() + "_" + number;
+            }
+        }
+        return List.copyOf(names);
+    }
+
+    private boolean isFirst(List<String> names) {
+        if (header.isEmpty()) {
+            header = Optional.of(names);
+            return true;
+        }
+        if (!header.get().equals(names)) {
+            throw Failure.failed("its columns differ from those of the first database: "
+                    + String.join(", ", names.subList(1, names.size())));
+        }
+        return false;
+    }
+
+    private static String csv(DatabaseName database, List<Column> columns, List<Optional<String>> row) {
+        Stream<String> values = IntStream.range(0, row.size())
+                .mapToObj(i -> row.get(i)
+                        .map(value -> CsvField.of(value, columns.get(i).kind() == Kind.NUMBER))
+                        .orElse(""));
+        return Stream.concat(Stream.of(CsvField.of(database.toString(), false)), values)
+                .collect(Collectors.joining(",", "", "\r\n"));
+    }
+
+    private static Json json(
+            DatabaseName database, List<String> names, List<Column> columns, List<Optional<String>> row) {
+        Json object = Json.object().with(DATABASE, database.toString());
+        for (int i = 0; i < row.size(); i++) {
+            Kind kind = columns.get(i).kind();
+            object.with(
+                    names.get(i + 1), row.get(i).map(text -> json(kind, text)).orElse(Json.NULL));
+        }
+        return object;
+    }
+
+    private static Json json(Kind kind, String text) {
+        try {
+            return switch (kind) {
+                case BOOLEAN -> Json.of(text.startsWith("t"));
+                case NUMBER, JSON -> Json.parse(text);
+                case TEXT -> Json.of(text);
+            };
+        } catch (Failure e) {
+            // JSON has no NaN or Infinity, and the parser has limits that PostgreSQL lacks.
+            return Json.of(text);
+        }
+    }
+
+    /** Prints the rows of a table that are still waiting. */
+    void flush() {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        if (widths.length == 0) {
+            widths = new int[waiting.getFirst().size()];
+            widths[0] = nameWidth;
+        }
+        output.raw(Cells.align(waiting, widths, false));
+        waiting.clear();
+    }
+}

@@ -1,0 +1,207 @@
+package io.spg99.client;
+
+import io.spg99.settings.Plural;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/** Finds the databases of {@code spg99 each}, by its pattern or in the file of {@code --from}. */
+final class EachSelection {
+
+    /**
+     * A selected database. It has only these fields, because there can be many.
+     *
+     * @param parentId empty unless it is a branch
+     */
+    record Selected(String id, DatabaseName name, String parentId) {
+
+        static Selected of(Json database) {
+            return new Selected(
+                    database.text("id"),
+                    new DatabaseName(database.text("tenant"), database.text("name")),
+                    database.text("parent_id"));
+        }
+    }
+
+    private final Call call;
+
+    /** The names of the databases that the last listing has seen, by ID. */
+    private final Map<String, DatabaseName> listed = new HashMap<>();
+
+    EachSelection(Call call) {
+        this.call = call;
+    }
+
+    /**
+     * Returns the databases in the order of their runs, and says which ones a pattern skips.
+     *
+     * @throws Failure if there is none
+     */
+    List<Selected> select() throws IOException {
+        if (call.has("--from")) {
+            return fromFile(call.required("--from"));
+        }
+        Map<String, List<String>> skipped = new TreeMap<>();
+        List<Selected> found = match(skipped);
+        skipped.forEach((reason, names) -> call.say("The pattern skips %s: %s.".formatted(reason, Cells.some(names))));
+        if (found.isEmpty()) {
+            throw Failure.failed("no database on %s matches '%s'".formatted(call.serverUrl(), call.argument(0)));
+        }
+        return found;
+    }
+
+    /** Returns what the pattern matches now. A file names no further databases. */
+    List<Selected> selectAgain() {
+        return call.has("--from") ? List.of() : match(new HashMap<>());
+    }
+
+    /** A template that keeps its old schema gives it to every new customer. */
+    void remindOfTemplates(List<Selected> selected) {
+        Set<String> ids = selected.stream().map(Selected::id).collect(Collectors.toSet());
+        List<String> parents = selected.stream()
+                .map(Selected::parentId)
+                .filter(parent -> listed.containsKey(parent) && !ids.contains(parent))
+                .map(parent -> String.valueOf(listed.get(parent)))
+                .distinct()
+                .toList();
+        if (!parents.isEmpty()) {
+            call.say("Not selected, but the parent of selected databases: %s. New copies will lack this change."
+                    .formatted(Cells.some(parents)));
+        }
+    }
+
+    /** Parents come last, so a template is no canary, and its new copies get the change from the next listing. */
+    private List<Selected> match(Map<String, List<String>> skipped) {
+        DatabaseName pattern = pattern(call.argument(0));
+        Pattern names = glob(pattern.database());
+        List<Selected> found = new ArrayList<>();
+        for (String tenant : tenants(pattern.tenant())) {
+            list(tenant, database -> {
+                Selected selected = Selected.of(database);
+                if (names.matcher(selected.name().database()).matches()) {
+                    Optional.of(database)
+                            .filter(any -> hasWildcard(pattern.database()))
+                            .flatMap(EachSelection::whySkipped)
+                            .ifPresentOrElse(
+                                    reason -> skipped.computeIfAbsent(reason, any -> new ArrayList<>())
+                                            .add(selected.name().toString()),
+                                    () -> found.add(selected));
+                }
+            });
+        }
+        Set<String> parents = found.stream().map(Selected::parentId).collect(Collectors.toSet());
+        found.sort(Comparator.comparing((Selected one) -> parents.contains(one.id()))
+                .thenComparing(one -> one.name().toString()));
+        return found;
+    }
+
+    private static DatabaseName pattern(String text) {
+        if (!text.matches("[\\w$*?-]+/[\\w$*?-]+")) {
+            throw Failure.wrongCall(
+                    "'%s' is not a pattern: write TENANT/DATABASE with * and ?, such as 'shop/customer_*'"
+                            .formatted(text));
+        }
+        return DatabaseName.parse(text);
+    }
+
+    private static boolean hasWildcard(String pattern) {
+        return pattern.contains("*") || pattern.contains("?");
+    }
+
+    private static Pattern glob(String pattern) {
+        return Pattern.compile(pattern.replace("$", "\\$").replace('?', '.').replaceAll("\\*+", ".*"));
+    }
+
+    private static Optional<String> whySkipped(Json database) {
+        if (database.text("name").matches("postgres|template1")) {
+            return Optional.of("the maintenance databases");
+        }
+        if (!database.isNull("expires_at")) {
+            return Optional.of("the databases that expire");
+        }
+        return database.isNull("import") ? Optional.empty() : Optional.of("the unfinished imports");
+    }
+
+    private List<String> tenants(String pattern) {
+        if (!hasWildcard(pattern)) {
+            return List.of(pattern);
+        }
+        List<String> names = new ArrayList<>();
+        call.api().forEach("/v2/tenants", tenant -> {
+            if (!tenant.text("state").equals("deleting")) {
+                names.add(tenant.text("name"));
+            }
+        });
+        return names.stream().filter(glob(pattern).asMatchPredicate()).toList();
+    }
+
+    private void list(String tenant, Consumer<Json> action) {
+        call.api().forEach(Api.path("v2", "tenants", tenant, "dbs"), database -> {
+            if (!database.text("state").equals("deleting")) {
+                listed.put(database.text("id"), Selected.of(database).name());
+                action.accept(database);
+            }
+        });
+    }
+
+    /** Keeps the order of the file, so its first lines are the canaries. */
+    private List<Selected> fromFile(String file) throws IOException {
+        byte[] bytes = TextInput.bytes(call.caller(), "--from", file);
+        String source = file.equals("-") ? "standard input" : file;
+        Map<DatabaseName, Integer> lines;
+        try {
+            lines = names(TextInput.decode(bytes));
+        } catch (Failure e) {
+            throw e.about(source);
+        }
+        Set<String> wanted = lines.keySet().stream().map(DatabaseName::tenant).collect(Collectors.toSet());
+        Map<DatabaseName, Selected> found = new HashMap<>();
+        for (String tenant : tenants("*")) {
+            if (wanted.contains(tenant)) {
+                list(tenant, database -> found.put(Selected.of(database).name(), Selected.of(database)));
+            }
+        }
+        List<String> unknown = lines.entrySet().stream()
+                .filter(line -> !found.containsKey(line.getKey()))
+                .map(line -> "%s (line %d)".formatted(line.getKey(), line.getValue()))
+                .toList();
+        if (!unknown.isEmpty()) {
+            throw Failure.failed("%s names %s that %s does not have: %s; nothing was run"
+                    .formatted(source, Plural.of(unknown.size(), "database"), call.serverUrl(), Cells.some(unknown)));
+        }
+        return lines.keySet().stream().map(found::get).toList();
+    }
+
+    /** Returns each name with the first line that has it. */
+    private static Map<DatabaseName, Integer> names(String text) {
+        Map<DatabaseName, Integer> lines = new LinkedHashMap<>();
+        int number = 0;
+        for (String line : text.split("\n", -1)) {
+            number++;
+            // A web page gives no-break spaces, and a spreadsheet adds a separator for each empty column.
+            String name = TextInput.unquoted(line.replace('\u00A0', ' ').replaceFirst("[,;\\s]+$", ""))
+                    .strip();
+            if (name.isEmpty() || name.startsWith("#")) {
+                continue;
+            }
+            if (!name.matches("[\\w$-]+/[\\w$-]+")) {
+                throw Failure.failed("line %d: '%.80s' is not TENANT/DATABASE".formatted(number, name));
+            }
+            lines.putIfAbsent(DatabaseName.parse(name), number);
+        }
+        if (lines.isEmpty()) {
+            throw Failure.failed("it names no database");
+        }
+        return lines;
+    }
+}

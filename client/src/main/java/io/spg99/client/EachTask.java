@@ -1,0 +1,26 @@
+package io.spg99.client;
+
+import io.spg99.client.EachSelection.Selected;
+import java.util.function.Consumer;
+
+/** The change that {@code spg99 each} makes to one database. It throws a {@link Failure} only before that has begun. */
+interface EachTask {
+
+    /** Marks a rehearsal whose program has not connected to its branch. */
+    String NEVER_CONNECTED = "never_connected";
+
+    /** Returns the words by which the state file knows the command. They have no password. */
+    Json identity();
+
+    /** @param databases such as "50 databases on https://…" */
+    String question(String databases);
+
+    /** Whether it is known that the task uses the database that it is given. Until then, rehearsals run alone. */
+    boolean isTrusted();
+
+    /** Tries the change on a branch. The name and the fields are those of the original. */
+    EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches);
+
+    /** @param begins gets a result with the status unknown just before the first change */
+    EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins);
+}

@@ -1,0 +1,125 @@
+package io.spg99.client;
+
+import io.spg99.client.EachResult.Status;
+import io.spg99.client.EachSelection.Selected;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+
+/** The task of {@code spg99 each --upgrade-to}. Its rehearsal is a branch on the new version. */
+final class EachUpgrade implements EachTask {
+
+    private static final String OPTION = "--upgrade-to";
+
+    private final Call call;
+    private final EachAccess access;
+    private final Json version;
+
+    EachUpgrade(Call call, EachAccess access) {
+        this.call = call;
+        this.access = access;
+        this.version = request().get(PostgresOptions.VERSION);
+    }
+
+    private Json request() {
+        return PostgresOptions.addTo(PostgresOptions.withMaxPause(Json.object(), call), call, OPTION);
+    }
+
+    @Override
+    public Json identity() {
+        return Json.list(List.of(Json.of(OPTION), version));
+    }
+
+    @Override
+    public String question(String databases) {
+        return ("Upgrade %s to PostgreSQL %s? Their clients wait, and long transactions fail. Replication slots, invalid"
+                        + " indexes and the rows of really unlogged tables are lost.")
+                .formatted(databases, version.text());
+    }
+
+    @Override
+    public boolean isTrusted() {
+        return true;
+    }
+
+    @Override
+    public EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches) {
+        EachResult checked = access.waking(name, fields, () -> unlessHindered(database, name, fields, same -> same));
+        if (checked.status() != Status.UNKNOWN) {
+            return checked;
+        }
+        long began = System.nanoTime();
+        Json body = PostgresOptions.addTo(Json.object(), call, OPTION);
+        return branches.rehearse(
+                name, fields, body, (branch, made) -> checked.timedFrom(began).ended(Status.SUCCEEDED, ""));
+    }
+
+    @Override
+    public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
+        return unlessHindered(database, name, fields, checked -> {
+            EachResult begun = checked.with("started_at", call.api().now().toString());
+            begins.accept(begun);
+            long began = System.nanoTime();
+            return upgrade(name, begun).timedFrom(began);
+        });
+    }
+
+    /** @param next gets a result with the status unknown, and with the notes of the check */
+    private EachResult unlessHindered(
+            Selected database, DatabaseName name, Json fields, UnaryOperator<EachResult> next) {
+        if (fields.get(PostgresOptions.VERSION).equals(version)) {
+            return withNotes(
+                    EachResult.of(database, Status.SUCCEEDED),
+                    Stream.of("It has PostgreSQL %s already.".formatted(version.text())));
+        }
+        Json report =
+                access.patiently(() -> UpgradeCommand.checkWithoutTrial(call, name.path() + "/upgrade", this::request));
+        if (!report.items("obstacles").isEmpty()) {
+            List<String> obstacles =
+                    report.items("obstacles").stream().map(Json::text).toList();
+            return EachResult.failed(database, String.join("; ", obstacles));
+        }
+        return next.apply(withNotes(
+                EachResult.of(database, Status.UNKNOWN),
+                Stream.concat(messages(report, "losses"), messages(report, "affected"))));
+    }
+
+    /** The upgrade goes on in the server if its answer is lost, or if the wait for it ends. */
+    private EachResult upgrade(DatabaseName name, EachResult begun) {
+        try {
+            Json accepted = call.api().post(name.path() + "/upgrade", request().with("check", false));
+            Optional<Json> ended = OperationCommands.awaitEnd(call, "the upgrade", accepted);
+            if (ended.isEmpty()) {
+                return begun.ended(Status.UNKNOWN, "the upgrade has no record: 'spg99 db show' shows the version");
+            }
+            Json operation = ended.get();
+            if (!operation.text("state").equals("succeeded")) {
+                return begun.ended(Status.FAILED, operation.text("error"));
+            }
+            Json upgrade = operation.get("upgrade");
+            Stream<String> indexes = Stream.of(upgrade.text("affected_indexes"))
+                    .filter(names -> !names.isEmpty())
+                    .map(names -> "Some indexes were not rebuilt: %s. %s".formatted(names, upgrade.text("advice")));
+            Stream<String> notes = Stream.of(messages(accepted, "losses"), messages(operation, "losses"), indexes)
+                    .flatMap(all -> all);
+            return withNotes(begun, notes)
+                    .with(
+                            "restore",
+                            EachReport.command(call, "db restore %s --at " + upgrade.text("restore_point"), name))
+                    .ended(Status.SUCCEEDED, "");
+        } catch (Failure e) {
+            boolean mayRun = e.isTemporary() || e.exitCode() != Failure.FAILED;
+            return begun.ended(mayRun ? Status.UNKNOWN : Status.FAILED, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static Stream<String> messages(Json answer, String field) {
+        return answer.items(field).stream().map(loss -> loss.text("message"));
+    }
+
+    private static EachResult withNotes(EachResult result, Stream<String> notes) {
+        return result.with("notes", Json.list(notes.distinct().map(Json::of).toList()));
+    }
+}

@@ -1,0 +1,191 @@
+package io.spg99.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.spg99.client.FakePlatform.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** The runs of {@code spg99 each} on the originals. */
+class EachRolloutTest extends EachFixture {
+
+    private Outcome withCheck(String options, String check, String script) {
+        List<String> words = FakeCustomers.words(options, script);
+        words.addAll(1, List.of("--check", "echo check-$PGDATABASE >>runs; " + check));
+        return shop.run(words.toArray(String[]::new));
+    }
+
+    @Test
+    void theCanariesRunOneAtATimeWithTheirChecks_andTheRestTogether() throws IOException {
+        String untilBothRun = "case $DB in c|d) until grep -qx c runs && grep -qx d runs; do sleep 0.01; done; esac";
+
+        expect(0, withCheck("shop/* --canary 2", "true", untilBothRun), "Databases: 4 succeeded.");
+
+        assertTrue(shop.runs().matches("a check-a b check-b (c d|d c)"), shop.runs());
+    }
+
+    @Test
+    void aFailedCheckStopsAll_andARepetitionRunsOnlyThatCheckAgain() throws IOException {
+        String options = "shop/* --canary 1 --max-failures 9 --parallel 1 --state v.jsonl";
+        expect(
+                1,
+                withCheck(options, "echo no orders; false", "true"),
+                "1 database without a passed check: no orders",
+                "'spg99 db restore shop/a --at");
+        assertEquals("a check-a", shop.runs());
+
+        forgetRuns();
+        expect(0, withCheck(options + " --rehearse", "true", "true"));
+        assertEquals("b~ c~ d~ check-a b c d", shop.runs());
+    }
+
+    @Test
+    void afterAFailureNoRunStarts_butARunningOneFinishes() throws IOException {
+        String script = """
+                case $DB in
+                    a) until grep -qx b runs; do sleep 0.01; done; exit 1 ;;
+                    b) until grep -q '"failed"' v.jsonl && [ -e released ]; do sleep 0.01; done; sleep 0.5 ;;
+                esac""";
+        shop.before(
+                "POST /a/sleep-if-unused",
+                () -> directory.resolve("released").toFile().mkdir());
+
+        expect(
+                1,
+                shop.each("shop/* --parallel 2 --state v.jsonl", script),
+                "Databases: 1 succeeded, 1 failed, 2 not run.",
+                "3 of 4 databases did not succeed; the same command continues");
+    }
+
+    @Test
+    void moreFailuresCanBeAllowed() throws IOException {
+        expect(1, shop.each("shop/* --parallel 1 --max-failures 2", "[ $DB = b ]"), "1 succeeded, 2 failed, 1 not run");
+
+        assertEquals("a b c", shop.runs());
+    }
+
+    @Test
+    void nothingIsUndone_butTheRestoreToTheDatabasesOwnTimeIsPrintedWithItsLimit() {
+        shop.get("b").with("history_retention", "0");
+
+        expect(
+                1,
+                shop.each("shop/* --max-failures 4", "false"),
+                "'spg99 db restore shop/a --at " + FakeCustomers.NOW + "' undoes the run and all later commits."
+                        + " It works until 2031-05-07T07:08:09Z.",
+                "It keeps no history, so no restore can undo the run.");
+
+        assertEquals(List.of(), shop.requests(".*/restore.*"));
+    }
+
+    @Test
+    void databasesThatAreCreatedMeanwhileAreRehearsedAndRunToo_andDeletedOnesAreNoFailure() throws IOException {
+        shop.before("POST /b/sql", () -> {
+            shop.add("aa");
+            shop.databases.remove(shop.get("c"));
+        });
+
+        expect(
+                0,
+                shop.each("shop/* --rehearse --parallel 1", "true"),
+                "Created meanwhile: 1 database.",
+                "Databases: 4 succeeded, 1 deleted meanwhile.");
+
+        assertEquals("a~ b~ c~ d~ a b d aa~ aa", shop.runs());
+    }
+
+    @Test
+    void noDatabaseIsStopped_andOnlyThoseThatSleptAreAskedToSleepIfUnused() {
+        shop.get("b").with("state", "ready");
+        shop.get("d").with("state", "booting");
+
+        expect(1, shop.each("shop/* --parallel 1 --max-failures 2", "[ $DB != c ]"));
+
+        assertEquals(List.of("POST /a/sleep-if-unused", "POST /c/sleep-if-unused"), shop.requests("(?!GET|.*/sql).*"));
+    }
+
+    @Test
+    void aServerThatLetsNoDatabaseSleepEarlyIsNamedOnce() {
+        shop.intercept = request -> Optional.of(FakePlatform.error(404, "NotFound", "there is nothing at this path"))
+                .filter(any -> request.endsWith("/sleep-if-unused"));
+
+        expect(0, shop.each("shop/* --parallel 1", "true"), "idle timeout, because the server is of an older release");
+
+        assertEquals(1, shop.requests(".*/sleep-if-unused").size());
+    }
+
+    @Test
+    void aShortOutageIsAwaited_andALongOneEndsTheCommandWithoutUnknownRuns() throws IOException {
+        Api.Answer away = FakePlatform.error(503, "Unavailable", "the catalog is away");
+        AtomicInteger refusals = new AtomicInteger(2);
+        shop.intercept =
+                request -> Optional.of(away).filter(any -> request.endsWith("/sql") && refusals.getAndDecrement() > 0);
+        expect(0, shop.each("shop/a --state v.jsonl", "true"));
+
+        shop.add("e");
+        refusals.set(Integer.MAX_VALUE);
+        expect(
+                1,
+                shop.each("shop/* --state v.jsonl --parallel 1 --max-failures 99 --timeout 0s", "true"),
+                "1 succeeded (1 earlier), 3 failed, 1 not run");
+
+        refusals.set(0);
+        expect(0, shop.each("shop/* --state v.jsonl --parallel 1", "true"));
+        assertEquals("a b c d e", shop.runs());
+    }
+
+    @Test
+    void noPasswordReachesACommandLineALogTheStateOrTheOutput() throws IOException {
+        String script = """
+                cat /proc/$$/cmdline >>lines; env; echo "ERROR: cannot use $JDBC_DATABASE_URL $PGPASSWORD"
+                [ -n "$SPG99_REHEARSAL_OF" ] # --password=typed postgres://me:typed@db PASSWORD 'typed'""";
+
+        Outcome outcome = expect(1, shop.each("shop/a --rehearse --state v.jsonl", script), "ERROR: cannot use jdbc:");
+
+        String kept = outcome + read("v.jsonl") + read("v.logs/shop/a.log") + read("v.logs/shop/a.rehearsal.log");
+        for (String secret : List.of(FakeCustomers.PASSWORD, "branch/password", "branch%2Fpassword")) {
+            assertFalse((kept + read("lines")).contains(secret), secret);
+        }
+        assertFalse(kept.contains("typed"), kept);
+        assertTrue(shop.lines("v.logs/shop/a.log").contains("PGPASSWORD=***"));
+    }
+
+    @Test
+    void psqlThatGoesOnAfterAnErrorCountsAsFailed() throws IOException {
+        write("psql", "#!/bin/sh\necho 'psql:v.sql:1: ERROR:  no such table'\n")
+                .toFile()
+                .setExecutable(true);
+
+        expect(
+                1,
+                shop.run("each", "shop/a", "-y", "--", "./psql"),
+                "no such table (psql went on: add -v ON_ERROR_STOP");
+    }
+
+    @Test
+    void jsonHasOneObjectForEachDatabase_andNothingElseIsOnStandardOutput() throws IOException {
+        Outcome outcome = shop.each("shop/* --rehearse --parallel 1 -o json", "echo $DB; [ $PGDATABASE != b ]");
+
+        List<Json> rows = Json.parse(expect(1, outcome).out()).items();
+        assertEquals(
+                List.of("succeeded", "failed", "not_run", "not_run"),
+                rows.stream().map(row -> row.text("status")).toList());
+        assertEquals("succeeded", rows.getLast().at("rehearsal.status").text());
+        assertEquals(FakeCustomers.NOW, rows.getFirst().text("started_at"));
+        assertEquals("a\n", Files.readString(directory.resolve(rows.getFirst().text("log"))));
+    }
+
+    @Test
+    void theProgressHasTheTimeThatIsLeft() {
+        assertEquals("0 of 1,000, 3 s", EachStage.state(0, 0, 1000, Duration.ofSeconds(3)));
+        assertEquals(
+                "250 of 1,000, 2 failed, about 3 min 0 s left", EachStage.state(250, 2, 1000, Duration.ofMinutes(1)));
+    }
+}

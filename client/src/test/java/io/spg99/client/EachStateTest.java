@@ -1,0 +1,183 @@
+package io.spg99.client;
+
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+/** The state file of {@code spg99 each}, and how a command continues after its end by a failure or a signal. */
+class EachStateTest extends EachFixture {
+
+    private static final String ONE_BY_ONE = "shop/* --parallel 1 --state v.jsonl";
+
+    /** The script's child waits on {@code b} for as long as the file {@code hold} exists. */
+    private static final String HOLDS =
+            "[ $DB != b ] || sh -c 'echo $$ >child; while [ -e hold ]; do sleep 0.05; done'; true";
+
+    private List<String> statuses() throws IOException {
+        return shop.lines("v.jsonl").stream()
+                .skip(1)
+                .map(Json::parse)
+                .map(line -> line.text("id") + " " + line.text("status"))
+                .toList();
+    }
+
+    @Test
+    void theFileHasTheCommand_andALineBeforeAndAfterEachRun() throws IOException {
+        expect(1, shop.each(ONE_BY_ONE, "tail -n 1 v.jsonl >during-$DB; [ $DB = a ]"));
+
+        assertEquals(
+                "sh",
+                Json.parse(shop.lines("v.jsonl").getFirst())
+                        .items("command")
+                        .getFirst()
+                        .text());
+        assertEquals(List.of("id-a unknown", "id-a succeeded", "id-b unknown", "id-b failed"), statuses());
+        assertEquals(shop.lines("v.jsonl").subList(3, 4), shop.lines("during-b"));
+        assertEquals(FakeCustomers.NOW, Json.parse(read("during-b")).text("started_at"));
+    }
+
+    @Test
+    void aRepetitionSkipsSuccessesByTheirIds_andRepeatsFailures() throws IOException {
+        String script = "[ $DB != c ] || [ -e mended ]";
+        expect(1, shop.each(ONE_BY_ONE, script));
+        write("mended", "");
+        shop.get("a").with("name", "renamed");
+        shop.get("b").with("id", "another-b");
+        forgetRuns();
+
+        expect(0, shop.each(ONE_BY_ONE + " --rehearse", script), "Databases: 4 succeeded (1 earlier).");
+        expect(0, shop.each(ONE_BY_ONE + " --rehearse", script), "Databases: 4 succeeded (4 earlier).");
+
+        assertEquals("b~ c~ d~ b c d", shop.runs());
+    }
+
+    @Test
+    void anotherCommandAndAnotherKindOfFileAreRefused() throws IOException {
+        expect(0, shop.each("shop/a --state v.jsonl", "true"));
+        write("v42.sql", "DROP TABLE old");
+
+        expect(1, shop.each(ONE_BY_ONE, "true again"), "v.jsonl belongs to another command");
+        expect(1, shop.run("each", "shop/*", "--state", "v.jsonl", "--upgrade-to", "18"), "another command");
+        expect(1, shop.each("shop/* --state v42.sql", "true"), "v42.sql is not a state file");
+
+        assertEquals("DROP TABLE old", read("v42.sql"));
+        assertEquals("a", shop.runs());
+    }
+
+    @Test
+    void aLineThatACrashHasCutOffLeavesItsRunUnknown_butOtherDamageIsRefused() throws IOException {
+        expect(0, shop.each("shop/a --state v.jsonl", "true"));
+        String whole = read("v.jsonl");
+        write("v.jsonl", whole.substring(0, whole.length() - 9));
+
+        expect(1, shop.each(ONE_BY_ONE, "true"), "Databases: 3 succeeded, 1 with an unknown outcome.");
+        assertEquals(List.of("id-a unknown", "id-b unknown"), statuses().subList(0, 2));
+
+        write("v.jsonl", whole.strip());
+        expect(0, shop.each(ONE_BY_ONE, "true"), "(1 earlier)");
+        assertEquals(8, statuses().size());
+
+        write("v.jsonl", whole.replaceFirst("\"id\"", "id"));
+        expect(1, shop.each(ONE_BY_ONE, "true"), "line 2 of v.jsonl is damaged");
+    }
+
+    @Test
+    void aRunThatASignalHasEndedIsUnknown_andRepeatsOnlyWithRetry() throws IOException {
+        String script = "[ $DB != b ] || [ -e mended ] || kill -9 $$";
+        expect(1, shop.each(ONE_BY_ONE, script), "1 database with an unknown outcome: signal 9");
+        write("mended", "");
+
+        expect(1, shop.each(ONE_BY_ONE, script), "Only --retry runs these again", "'spg99 db restore shop/b --at");
+        assertEquals("a b c d", shop.runs());
+        expect(0, shop.each(ONE_BY_ONE + " --retry", script));
+        assertEquals("a b c d b", shop.runs());
+    }
+
+    @Test
+    void theFileIsLockedWhileACommandRuns_andThatCanBeKilledWithItsProgram() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/setpriv")), "needs setpriv");
+        Process command = startUntilHeld(ONE_BY_ONE);
+        List<ProcessHandle> programs = command.children().toList();
+        try {
+            expect(1, shop.each(ONE_BY_ONE, HOLDS), "another 'spg99 each' is using v.jsonl");
+            command.destroyForcibly();
+            assertTrue(command.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
+            Awaitility.await().until(() -> programs.stream().noneMatch(program -> runs(program.pid())));
+        } finally {
+            command.destroyForcibly();
+            Files.delete(directory.resolve("hold"));
+        }
+
+        expect(1, shop.each(ONE_BY_ONE, HOLDS), "3 succeeded (1 earlier), 1 with an unknown outcome");
+        assertEquals("a b c d", shop.runs());
+    }
+
+    @Test
+    void aSignalEndsTheProgramsAndDeletesTheBranches_andTheSummaryIsPrinted() throws Exception {
+        terminate(startUntilHeld(ONE_BY_ONE + " --rehearse"));
+        assertEquals(4, shop.databases.size());
+        assertTrue(read("output").contains("Rehearsals: 1 succeeded, 3 not run."), read("output"));
+
+        terminate(startUntilHeld(ONE_BY_ONE));
+        assertTrue(read("output").contains("1 succeeded, 1 with an unknown outcome, 2 not run."), read("output"));
+        assertTrue(read("output").endsWith("spg99: interrupted; the same command continues\n"), read("output"));
+
+        Files.delete(directory.resolve("hold"));
+        expect(0, shop.each(ONE_BY_ONE + " --retry", HOLDS));
+        assertEquals("a~ b~ a b b c d", shop.runs());
+    }
+
+    private void terminate(Process command) throws Exception {
+        try {
+            command.destroy();
+            assertTrue(command.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
+        } finally {
+            command.destroyForcibly();
+        }
+        assertEquals(143, command.exitValue());
+        assertFalse(runs(Long.parseLong(read("child").strip())), "the signal has reached the script's child");
+    }
+
+    /** Starts the command in a JVM of its own, and returns when its script waits. */
+    private Process startUntilHeld(String options) throws Exception {
+        write("hold", "");
+        write("child", "");
+        List<String> words = new ArrayList<>(List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Main.class.getName()));
+        words.addAll(FakeCustomers.words(options, HOLDS));
+        ProcessBuilder builder = new ProcessBuilder(words)
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("output").toFile());
+        builder.environment().clear();
+        builder.environment().putAll(shop.environment);
+        Process command = builder.start();
+        Awaitility.await().until(() -> !read("child").isEmpty() || !command.isAlive());
+        assertTrue(command.isAlive(), read("output"));
+        return command;
+    }
+
+    /** An orphan that has ended stays in the list of processes until the machine's first process collects it. */
+    private static boolean runs(long pid) {
+        try {
+            return !Files.readString(Path.of("/proc/" + pid + "/stat")).contains(") Z ");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}

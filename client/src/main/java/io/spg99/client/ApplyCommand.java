@@ -5,10 +5,14 @@ import io.spg99.settings.DatabaseSetting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** {@code spg99 apply}: checks a file, prints how the platform differs from it, and makes those changes. */
@@ -17,7 +21,9 @@ final class ApplyCommand {
     private ApplyCommand() {}
 
     static Command command() {
-        return Command.of("apply", "", "Create and change tenants and databases to match a file.", ApplyCommand::run)
+        Command command =
+                Command.of("apply", "", "Create and change tenants and databases to match a file.", ApplyCommand::run);
+        return Watch.withLongTimeout(command, "Stop waiting for a new branch after this long, with exit code 5")
                 .option("-f, --file FILE", "The file, in YAML or JSON; '-' is standard input.")
                 .option("--dry-run", "Check the file and print the changes, but do not make them.")
                 .option(
@@ -73,7 +79,7 @@ final class ApplyCommand {
     private static void remindOfDeleted(Call call, List<Change> changes) {
         Map<String, List<Json>> kept = new HashMap<>();
         changes.stream()
-                .filter(change -> change.kind() == Kind.CREATE_DATABASE)
+                .filter(change -> change.kind() == Kind.CREATE_DATABASE && !change.createsBranch())
                 .map(change -> DatabaseName.parse(change.name()))
                 .forEach(name -> KeptDatabases.reminder(
                                 kept.computeIfAbsent(name.tenant(), tenant -> KeptDatabases.of(call.api(), tenant)),
@@ -86,7 +92,10 @@ final class ApplyCommand {
         for (Change change : changes) {
             try {
                 Json answer = call.api().call(change.kind().method, change.path(), change.body());
-                if (change.kind() == Kind.DELETE_DATABASE) {
+                if (change.createsBranch() && !BranchCommands.isCreated(answer)) {
+                    // A later change may branch it, and its creation can still fail.
+                    Watch.database(call, DatabaseName.parse(change.name()), answer, BranchCommands::isCreated);
+                } else if (change.kind() == Kind.DELETE_DATABASE) {
                     KeptDatabases.sayHowLong(call, DatabaseName.parse(change.name()), answer);
                 } else if (change.kind() == Kind.DELETE_TENANT
                         && !change.details().isEmpty()) {
@@ -118,11 +127,13 @@ final class ApplyCommand {
                 requireNotDeleting(tenant.name(), found);
                 databases.putAll(byName(api.all(path)));
             }
+            requireParents(tenant, databases);
             for (DesiredState.Database database : tenant.databases()) {
                 difference(tenant.name(), withDefaults(database, defaults), databases.remove(database.name()))
                         .ifPresent(changes::add);
             }
-            // A file cannot declare a branch, so its silence about one means nothing.
+            tenant.databases().forEach(database -> database.parent().ifPresent(databases::remove));
+            // Most branches are previews that no file declares, so its silence about one means nothing.
             databases.values().removeIf(database -> !database.isNull("parent"));
             for (Json database : living(databases)) {
                 deletions.add(new Change(
@@ -138,6 +149,28 @@ final class ApplyCommand {
             living(tenants).forEach(tenant -> changes.add(tenantDeletion(api, tenant)));
         }
         return changes;
+    }
+
+    /** An existing branch needs no parent any more, because it outlives that. */
+    private static void requireParents(DesiredState.Tenant tenant, Map<String, Json> existing) {
+        Set<String> known = new HashSet<>();
+        living(existing).forEach(database -> known.add(database.text("name")));
+        for (DesiredState.Database database : tenant.databases()) {
+            String name = tenant.name() + "/" + database.name();
+            Json found = existing.get(database.name());
+            database.parent().ifPresent(parent -> {
+                if (found == null && !known.contains(parent)) {
+                    throw Failure.failed("its parent '%s' is neither in the file nor on the server".formatted(parent))
+                            .about(name);
+                }
+                if (found != null && !found.text("parent").equals(parent)) {
+                    throw Failure.failed("it exists, and is not a branch of '%s': remove 'from', or delete it first"
+                                    .formatted(parent))
+                            .about(name);
+                }
+            });
+            known.add(database.name());
+        }
     }
 
     /** An operator can change some defaults. An older server does not list them, so the declared ones are used. */
@@ -158,7 +191,7 @@ final class ApplyCommand {
         Map<String, Json> settings = new LinkedHashMap<>(database.settings());
         settings.replaceAll(
                 (field, value) -> value.equals(SettingValues.RESET) ? defaults.getOrDefault(field, value) : value);
-        return new DesiredState.Database(database.name(), settings);
+        return new DesiredState.Database(database.name(), database.parent(), settings);
     }
 
     private static Change tenantDeletion(Api api, Json tenant) {
@@ -181,7 +214,13 @@ final class ApplyCommand {
             if (found == null) {
                 SettingsChange settings = SettingsChange.ofNew(wanted.settings());
                 Json body = settings.body().with("name", wanted.name());
-                return Optional.of(new Change(Kind.CREATE_DATABASE, name, settings.description(), list, body));
+                wanted.parent()
+                        .ifPresent(parent -> body.with("from", Json.object().with("database", parent)));
+                String details = Stream.concat(
+                                wanted.parent().map(parent -> "branch of " + parent).stream(),
+                                Stream.of(settings.description()).filter(text -> !text.isEmpty()))
+                        .collect(Collectors.joining(", "));
+                return Optional.of(new Change(Kind.CREATE_DATABASE, name, details, list, body));
             }
             SettingsChange settings = SettingsChange.of(found, wanted.settings());
             PostgresOptions.requireSame(found, settings.body());

@@ -30,6 +30,10 @@ record Change(Kind kind, String name, String details, String path, Json body) {
         return kind == Kind.DELETE_DATABASE || kind == Kind.DELETE_TENANT;
     }
 
+    boolean createsBranch() {
+        return kind == Kind.CREATE_DATABASE && body.has("from");
+    }
+
     /** How messages name it. */
     String title() {
         return kind.verb + " " + name;

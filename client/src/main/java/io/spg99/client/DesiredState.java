@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
@@ -35,10 +36,16 @@ record DesiredState(List<Tenant> tenants) {
     /** Tabs are taken as editors show them most often; only that they are used alike in all of a file matters. */
     private static final int TAB = 8;
 
+    private static final String FROM = "from";
+
+    /** @param databases a parent comes before its branches */
     record Tenant(String name, List<Database> databases) {}
 
-    /** @param settings those that the file names, as the API takes them */
-    record Database(String name, Map<String, Json> settings) {}
+    /**
+     * @param parent present for a branch
+     * @param settings those that the file names, as the API takes them
+     */
+    record Database(String name, Optional<String> parent, Map<String, Json> settings) {}
 
     /** A mapping or a name in the file, and where it is. */
     private record Entry(String name, Node content, int line) {}
@@ -119,10 +126,43 @@ record DesiredState(List<Tenant> tenants) {
                             database.line(),
                             "'%s' is reserved for the platform: choose another".formatted(database.name()));
                 }
-                found.add(new Database(database.name(), settings(database.content())));
+                Map<String, Node> own =
+                        fields(database.content(), DatabaseSetting.fieldsAnd("name", FROM, PostgresOptions.VERSION));
+                Optional<String> parent = Optional.ofNullable(own.get(FROM)).map(node -> parent(tenant, node));
+                found.add(new Database(database.name(), parent, settings(own)));
             }
         }
-        return List.copyOf(found);
+        return parentsFirst(tenant, found);
+    }
+
+    /** A missing value is refused, because a template's gap must not give a customer an empty database. */
+    private static String parent(Entry tenant, Node node) {
+        String name = isNothing(node) ? "" : text(node);
+        String local = name.startsWith(tenant.name() + "/") ? name.substring(name.indexOf('/') + 1) : name;
+        if (!NAME.matcher(local).matches()) {
+            throw wrong(line(node), "from must name a database of the tenant '%s'".formatted(tenant.name()));
+        }
+        return local;
+    }
+
+    private static List<Database> parentsFirst(Entry tenant, List<Database> databases) {
+        Map<String, Database> waiting = new LinkedHashMap<>();
+        databases.forEach(database -> waiting.put(database.name(), database));
+        List<Database> ordered = new ArrayList<>();
+        while (!waiting.isEmpty()) {
+            List<Database> next = waiting.values().stream()
+                    .filter(database ->
+                            database.parent().filter(waiting::containsKey).isEmpty())
+                    .toList();
+            if (next.isEmpty()) {
+                throw wrong(
+                        tenant.line(),
+                        "the fields 'from' of %s form a circle".formatted(Cells.some(List.copyOf(waiting.keySet()))));
+            }
+            ordered.addAll(next);
+            next.forEach(database -> waiting.remove(database.name()));
+        }
+        return List.copyOf(ordered);
     }
 
     /** Named things, in either form: a list of names or of maps with a name, or a map by name. */
@@ -204,9 +244,8 @@ record DesiredState(List<Tenant> tenants) {
         return text(node);
     }
 
-    private static Map<String, Json> settings(Node database) {
+    private static Map<String, Json> settings(Map<String, Node> fields) {
         Map<String, Json> settings = new LinkedHashMap<>();
-        Map<String, Node> fields = fields(database, DatabaseSetting.fieldsAnd("name", PostgresOptions.VERSION));
         fields.forEach((field, node) -> DatabaseSetting.named(field)
                 .filter(setting -> !isAbsent(setting, node))
                 .ifPresent(setting -> settings.put(field, value(setting, node))));

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -103,6 +104,46 @@ class ApplyTest {
         platform.find("acme", "preview").orElseThrow().with("parent", "shop");
         apply("tenants: {acme: {databases: [shop]}, demo: {databases: [app]}}", "--prune", "--yes");
         assertEquals(List.of("DELETE /v2/tenants/acme/dbs/id-old"), platform.changes);
+    }
+
+    @Test
+    void aBranchIsCreatedAfterItsParentAndNeverReset_andItsParentIsNotPruned() {
+        String file = """
+                tenants:
+                  demo: {databases: [app]}
+                  acme:
+                    databases:
+                      trial: {from: acme/staging}
+                      staging: {from: shop, size: %s}
+                """;
+
+        Outcome first = apply(file.formatted("L2"), "--prune", "--yes");
+        assertTrue(first.out().contains("acme/staging  branch of shop, size L2\n"), first.toString());
+        assertEquals(
+                List.of("POST /v2/tenants/acme/dbs", "POST /v2/tenants/acme/dbs", "DELETE /v2/tenants/acme/dbs/id-old"),
+                platform.changes);
+        assertEquals("staging", platform.bodies.get(1).at("from.database").text());
+
+        platform.find("acme", "staging").orElseThrow().with("parent", "shop");
+        platform.find("acme", "trial").orElseThrow().with("parent", "staging");
+        assertEquals("", apply(file.formatted("L2"), "--prune").out());
+        apply(file.formatted("L3"));
+        assertEquals("{\"size\":\"L3\"}", platform.bodies.getLast().line());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            new: {from: none}               | acme/new: its parent 'none' is neither in the file nor on the server
+            old: {from: shop}               | acme/old: it exists, and is not a branch of 'shop'
+            new: {from: demo/app}           | line 1: from must name a database of the tenant 'acme'
+            new: {from: null}               | from must name a database
+            one: {from: two}, two: {from: one} | the fields 'from' of one, two form a circle
+            """)
+    void aBranchWithoutTheRightParentIsRefusedBeforeAnyChange(String databases, String message) {
+        Outcome refused = apply("tenants: {acme: {databases: {first: {}, %s}}}".formatted(databases));
+
+        assertTrue(refused.err().contains(message), refused.toString());
+        assertEquals(List.of(), platform.changes);
     }
 
     @Test
@@ -235,7 +276,8 @@ class ApplyTest {
     void aFileIsReadAsPeopleTypeIt(String file) {
         assertEquals(
                 new DesiredState(List.of(new DesiredState.Tenant(
-                        "a", List.of(new DesiredState.Database("b", Map.of("size", Json.of("L2"))))))),
+                        "a",
+                        List.of(new DesiredState.Database("b", Optional.empty(), Map.of("size", Json.of("L2"))))))),
                 DesiredState.parse(file.getBytes(StandardCharsets.UTF_8)));
     }
 

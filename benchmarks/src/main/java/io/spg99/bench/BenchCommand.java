@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
             CommitBench.class,
             ConsoleBench.class,
             CrashBench.class,
+            EachBench.class,
             FailoverBench.class,
             IdleBench.class,
             ImportBench.class,

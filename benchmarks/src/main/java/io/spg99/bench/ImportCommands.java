@@ -25,7 +25,6 @@ final class ImportCommands {
         }
     }
 
-    private final Path launcher = launcher();
     private final Path programs;
     private final Path directory;
 
@@ -87,12 +86,19 @@ final class ImportCommands {
         return command(programs.resolve(name), arguments);
     }
 
-    ProcessBuilder spg99(DevProcess dev, String... arguments) {
-        ProcessBuilder command = command(launcher, arguments);
+    /** Returns a command of the client that needs none of PostgreSQL's programs. */
+    static ProcessBuilder client(DevProcess dev, String... arguments) {
+        ProcessBuilder command = command(launcher(), arguments);
         Map<String, String> environment = command.environment();
         environment.remove("SPG99_PROFILE");
         environment.put("SPG99_URL", dev.get("api_url"));
         environment.put("SPG99_TOKEN", dev.get("api_key"));
+        return command;
+    }
+
+    ProcessBuilder spg99(DevProcess dev, String... arguments) {
+        ProcessBuilder command = client(dev, arguments);
+        Map<String, String> environment = command.environment();
         environment.put("SPG99_POSTGRES_BUILDS", directory.resolve("no-builds").toString());
         environment.merge("PATH", programs.toString(), (path, first) -> first + ":" + path);
         environment.put("TMPDIR", directory.toString());

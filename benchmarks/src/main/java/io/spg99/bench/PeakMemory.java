@@ -31,6 +31,11 @@ final class PeakMemory implements AutoCloseable {
                 () -> ProcessMemory.residentMegabytes(pids(Stream.concat(Stream.of(process), process.descendants()))));
     }
 
+    /** The RSS of one process. */
+    static PeakMemory ofProcess(ProcessHandle process) {
+        return new PeakMemory(() -> ProcessMemory.residentMegabytes(List.of(process.pid())));
+    }
+
     /** The PSS of a process's descendants. RSS would count PostgreSQL's shared memory once for each backend. */
     static PeakMemory ofServers(ProcessHandle parent) {
         return new PeakMemory(() -> ProcessMemory.megabytes(pids(parent.descendants())));

@@ -96,6 +96,7 @@ final class BenchProcess {
             case GATEWAY -> assumeInstalled("pgbouncer");
             case BRANCH, REMOTE, REMOTE_WRITES, IDLE_NODES -> assumeInstalled("minio");
             case IMPORT -> assumeInstalled("pg_dump");
+            case EACH -> assumeInstalled("psql");
             case FAILOVER -> assumeTrue(Machines.allowed(), "needs root, for network namespaces");
             default -> {}
         }

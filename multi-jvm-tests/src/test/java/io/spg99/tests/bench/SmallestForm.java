@@ -196,6 +196,10 @@ enum SmallestForm {
     TEMPLATE(Subject.COPIES, "template --sizes 1MB --rounds 1 --warm-up 0", """
             unchanged template stock # ms, SPG99 # ms, ratio #
             just after a commit stock # ms, SPG99 # ms, ratio #"""),
+    EACH(Subject.COPIES, "each --databases 2 --wakes 1 --pause 0", """
+            query of 2 databases: # s, the command's memory # MB, at most # awake
+            rehearsed migration of 2 databases: # s, the command's memory # MB, at most # awake
+            a customer's wake: usually # ms, meanwhile median # ms, most # ms, ratio #"""),
     UPGRADE(Subject.COPIES, "upgrade --sizes 1MB --rounds 1 --wakes 1", """
             1MB stock # ms, SPG99 # ms, ratio #, to the first size #
             created on 18 # ms, ratio #

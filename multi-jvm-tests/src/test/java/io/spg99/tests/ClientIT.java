@@ -192,6 +192,8 @@ class ClientIT {
         listed.remove("db export");
         // This needs a client of its protocol. McpIT runs it.
         listed.remove("mcp");
+        // This needs several databases. EachIT runs it.
+        listed.remove("each");
         String guide = String.join("", recipes(HISTORY_GUIDE));
         listed.removeIf(name -> guide.contains("./spg99 " + name + " "));
         assertEquals(

@@ -95,7 +95,7 @@ final class KnownCommands {
                 if (isGroup(command) && withValue.contains(command + " " + word)) {
                     i++;
                 }
-            } else if (passingOn.contains(command)) {
+            } else if (passingOn.contains(command) || (word.equals("--") && command.equals(TOP + " each"))) {
                 break;
             } else if (isGroup(command) && !isDatabaseOf(command, word)) {
                 if (!Character.isLowerCase(word.charAt(0))) {

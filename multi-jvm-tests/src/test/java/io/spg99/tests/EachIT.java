@@ -1,0 +1,141 @@
+package io.spg99.tests;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.spg99.testing.rules.Slow;
+import io.spg99.tests.Cli.Outcome;
+import io.spg99.tests.process.DevProcess;
+import io.spg99.tests.process.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What {@code spg99 each} needs from a real platform. The client's own tests have its rules. */
+@Slow
+@ExtendWith(SharedDev.class)
+class EachIT {
+
+    private final DevProcess dev;
+    private final Cli cli;
+    private final OwnTenant shop;
+
+    EachIT(DevProcess dev) throws IOException {
+        this.dev = dev;
+        this.cli = new Cli(dev);
+        this.shop = OwnTenant.create(dev);
+    }
+
+    @AfterEach
+    void deleteTenant() {
+        shop.close();
+    }
+
+    private Outcome query(String pattern, String sql) throws IOException, InterruptedException {
+        Outcome outcome = cli.run("each", shop.name() + "/" + pattern, "--sql", sql, "-o", "csv");
+        return new Outcome(outcome.exitCode(), outcome.out().replace(shop.name() + "/", ""), outcome.err());
+    }
+
+    private String state(String database) {
+        return shop.get(database).body().path("state").asText();
+    }
+
+    @Test
+    void aQueryGivesOneResultInOrder_namesTheDatabaseThatFails_andCannotWrite() throws Exception {
+        shop.put("bare", "{}");
+        shop.put("crm", "{}");
+        shop.execute("app", "CREATE TABLE item AS SELECT -g AS id, '=' || g AS name FROM generate_series(1, 500) g");
+        shop.execute("crm", "CREATE TABLE item AS SELECT 7 AS id, NULL AS name");
+
+        Outcome outcome = query("*", "SELECT id, name FROM item ORDER BY id DESC; -- end");
+
+        List<String> lines = outcome.out().lines().toList();
+        assertEquals(List.of("database,id,name", "app,-1,'=1"), lines.subList(0, 2), outcome::toString);
+        assertEquals(List.of("app,-500,'=500", "crm,7,"), lines.subList(500, lines.size()));
+        assertEquals(1, outcome.exitCode());
+        assertTrue(outcome.err().contains("\"item\" does not exist\n  " + shop.name() + "/bare\n"), outcome.err());
+
+        Outcome write = query("crm", "COMMIT; BEGIN READ WRITE; DELETE FROM item; COMMIT");
+        assertTrue(write.err().contains("read-only"), write.err());
+        assertEquals("7", shop.query("crm", "SELECT id FROM item"));
+    }
+
+    @Test
+    void aDatabaseThatOnlyTheCommandHasWokenSleepsEarly_butNotOneWithACustomer(@TempDir Path files) throws Exception {
+        shop.put("unused", "{}");
+        String script = "cd '%s'; touch began; until [ -e connected ]; do sleep 0.05; done".formatted(files);
+        Cli.Running command =
+                cli.start(Map.of(), "each", shop.name() + "/*", "--parallel", "1", "--yes", "--", "sh", "-c", script);
+        Awaitility.await().until(() -> Files.exists(files.resolve("began")));
+
+        try (Connection customer = shop.connect("app")) {
+            List<String> started = FirstColumn.strings(customer, "SELECT pg_postmaster_start_time()");
+            Files.createFile(files.resolve("connected"));
+            command.await().good();
+
+            // The command has finished with the customer's database first.
+            Awaitility.await().until(() -> state("unused").equals("stopped"));
+            assertTrue(shop.get("unused").body().path("generation").asInt() > 1, "it has been awake");
+            assertEquals(started, FirstColumn.strings(customer, "SELECT pg_postmaster_start_time()"));
+        }
+    }
+
+    @Test
+    void aTenantsKeyRehearsesAndMigrates_andThePrintedRestoreUndoesExactlyTheRun() throws Exception {
+        assumeTrue(Program.succeeds("psql", "--version"), "psql is not installed");
+        String key = dev.api()
+                .post("/v2/keys", """
+                {"name": "deploy", "scope": "tenant", "tenant": "%s",
+                 "permissions": ["can_create_db", "can_scale", "can_delete"]}""".formatted(shop.name()))
+                .body()
+                .path("secret")
+                .asText();
+        shop.execute("app", "CREATE TABLE item AS SELECT 'before' AS name");
+        // The branch's password must not open the original.
+        String script = """
+                [ -z "$SPG99_REHEARSAL_OF" ] || ! psql -Xw app -c 'SELECT 1' || exit 9
+                psql -X "$DATABASE_URL" -c "INSERT INTO item VALUES ('run')\"""";
+
+        Outcome outcome = cli.run(
+                Map.of("SPG99_TOKEN", key),
+                "each",
+                shop.name() + "/*",
+                "--rehearse",
+                "--yes",
+                "-o",
+                "json",
+                "--",
+                "sh",
+                "-c",
+                script);
+
+        JsonNode result = new ObjectMapper().readTree(outcome.good().out()).get(0);
+        assertEquals("succeeded", result.at("/rehearsal/status").asText());
+        assertEquals("before,run", shop.query("app", "SELECT name FROM item ORDER BY 1"));
+        assertFalse(outcome.toString().contains(shop.password()));
+        String restore = result.path("restore").asText();
+        cli.run(Stream.of((restore + " --yes").split(" ")).skip(1).toArray(String[]::new))
+                .good();
+        assertEquals("before", shop.query("app", "SELECT name FROM item"));
+        Awaitility.await("the end of the branch")
+                .until(() -> dev.api()
+                                .get("/v2/tenants/" + shop.name() + "/dbs")
+                                .body()
+                                .path("total")
+                                .asInt()
+                        == 1);
+    }
+}

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The state file of {@code spg99 each}, and how a command continues after its end by a failure or a signal. */
 class EachStateTest extends EachFixture {
@@ -102,6 +104,23 @@ class EachStateTest extends EachFixture {
         assertEquals("a b c d", shop.runs());
         expect(0, shop.each(ONE_BY_ONE + " --retry", script));
         assertEquals("a b c d b", shop.runs());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            a   | FATAL:  transaction resolution unknown: the connection was lost while a commit may have been in progress
+            a   | psql:v42.sql:7: error: connection to server was lost
+            a   | django.db.utils.OperationalError: SSL SYSCALL error: EOF detected
+            a   | Message    : An I/O error occurred while sending to the backend.
+            a a | psql: error: connection to server at db, port 6432 failed: server closed the connection unexpectedly
+            """)
+    void aRunThatHasLostItsConnectionIsNotRepeated_butOneThatGotNoneIs(String runs, String output) throws IOException {
+        String script = "echo '%s'; exit 2".formatted(output);
+
+        expect(1, shop.each("shop/a --state v.jsonl", script));
+        expect(1, shop.each("shop/a --state v.jsonl", script));
+
+        assertEquals(runs, shop.runs());
     }
 
     @Test

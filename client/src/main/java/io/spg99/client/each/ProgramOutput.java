@@ -30,6 +30,16 @@ final class ProgramOutput implements Closeable {
 
     private static final Pattern OF_PROGRAM = Pattern.compile("(?i)(?:error|exception)\\)?:");
 
+    /**
+     * How the platform, libpq, PgJDBC, node-postgres and pgx report the loss of an open connection. A tool's exit code
+     * does not tell that. The excluded words begin libpq's message about a connection that it could not open.
+     */
+    private static final Pattern LOST = Pattern.compile("^(?!.*connection to server at ).*(?:"
+            + "transaction resolution unknown|did not report the outcome|the writer was lost|terminating connection due to"
+            + "|server closed the connection|connection to server was lost|could not receive data from server"
+            + "|SSL SYSCALL error|SSL connection has been closed|I/O error occurred while sending to the backend"
+            + "|Connection terminated unexpectedly|unexpected EOF$)");
+
     private final OutputStream file;
     private final List<String> secrets;
     private final StringBuilder pending = new StringBuilder();
@@ -38,6 +48,8 @@ final class ProgramOutput implements Closeable {
     private String postgresError = "";
     private String programError = "";
     private String lastLine = "";
+
+    private boolean lostConnection;
 
     ProgramOutput(Path log, Collection<String> secrets) throws IOException {
         this.file = new FileOutputStream(log.toFile(), true);
@@ -87,6 +99,11 @@ final class ProgramOutput implements Closeable {
             programError = line;
         }
         lastLine = line;
+        lostConnection |= LOST.matcher(line).lookingAt();
+    }
+
+    synchronized boolean hasLostConnection() {
+        return lostConnection;
     }
 
     synchronized boolean hasPostgresError() {

@@ -39,7 +39,7 @@ public final class UserProgram {
     public enum End {
         SUCCEEDED,
         FAILED,
-        /** A signal has ended the program, so nobody knows what it has done. */
+        /** A signal or a lost connection has ended the program, so nobody knows what it has done. */
         INTERRUPTED
     }
 
@@ -155,7 +155,8 @@ public final class UserProgram {
             return new Exit(End.INTERRUPTED, "signal %d has ended the program".formatted(code - SIGNALS));
         }
         if (code != 0) {
-            return new Exit(End.FAILED, output.error().isEmpty() ? "exit code " + code : output.error());
+            End end = output.hasLostConnection() ? End.INTERRUPTED : End.FAILED;
+            return new Exit(end, output.error().isEmpty() ? "exit code " + code : output.error());
         }
         // By default, psql ends a script that has had errors with the exit code 0.
         return words.getFirst().endsWith("/psql") && output.hasPostgresError()

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.spg99.client.FakePlatform.Outcome;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -167,6 +168,14 @@ class EachRolloutTest extends EachFixture {
                 1,
                 shop.run("each", "shop/a", "-y", "--", "./psql"),
                 "no such table (psql went on: add -v ON_ERROR_STOP");
+    }
+
+    @Test
+    void aFullDiskForTheLogDoesNotTurnASuccessIntoAFailure() throws IOException {
+        Path logs = Files.createDirectories(directory.resolve("v.logs/shop"));
+        Files.createSymbolicLink(logs.resolve("a.log"), Path.of("/dev/full"));
+
+        expect(0, shop.each("shop/a --state v.jsonl", "printf done"), "1 succeeded");
     }
 
     @Test

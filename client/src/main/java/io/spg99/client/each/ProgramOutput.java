@@ -68,7 +68,7 @@ final class ProgramOutput implements Closeable {
     }
 
     /** Holds an unfinished line back, because it may end with the first part of a password. */
-    private synchronized void add(String text) throws IOException {
+    private synchronized void add(String text) {
         pending.append(text);
         for (String secret : secrets) {
             for (int at = pending.indexOf(secret); at >= 0; at = pending.indexOf(secret, at + HIDDEN.length())) {
@@ -81,14 +81,18 @@ final class ProgramOutput implements Closeable {
         }
     }
 
-    private void write(int length) throws IOException {
+    private void write(int length) {
         byte[] bytes = pending.substring(0, length).getBytes(StandardCharsets.ISO_8859_1);
         pending.delete(0, length);
         new String(bytes, StandardCharsets.UTF_8)
                 .lines()
                 .filter(line -> !line.isBlank())
                 .forEach(this::note);
-        file.write(bytes);
+        try {
+            file.write(bytes);
+        } catch (IOException e) {
+            // A full disk must neither stop a migration half-way nor change its outcome.
+        }
     }
 
     private void note(String line) {
@@ -117,9 +121,12 @@ final class ProgramOutput implements Closeable {
     }
 
     @Override
-    public synchronized void close() throws IOException {
-        try (file) {
-            write(pending.length());
+    public synchronized void close() {
+        write(pending.length());
+        try {
+            file.close();
+        } catch (IOException e) {
+            // Some file systems report a full disk only now.
         }
     }
 }

@@ -2,7 +2,6 @@ package io.spg99.client.each;
 
 import io.spg99.client.transfer.ParentDeath;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -124,17 +123,12 @@ public final class UserProgram {
         }
     }
 
-    /** After a failure of the log, the program must neither block on its output nor lose it as a closed pipe. */
     private static void copy(Process process, ProgramOutput output) {
         try {
             process.getOutputStream().close();
             output.copy(process.getInputStream());
         } catch (IOException e) {
-            try {
-                process.getInputStream().transferTo(OutputStream.nullOutputStream());
-            } catch (IOException closed) {
-                // The program has ended.
-            }
+            // The program has ended.
         }
     }
 

@@ -179,6 +179,15 @@ class EachRolloutTest extends EachFixture {
     }
 
     @Test
+    void aNoticeOrARowOfPsqlThatQuotesAnErrorIsNoFailure() throws IOException {
+        write("psql", "#!/bin/sh\necho 'psql:v.sql:1: NOTICE:  skipped ERROR:  old'; echo ' 7 | ERROR:  no card'\n")
+                .toFile()
+                .setExecutable(true);
+
+        expect(0, shop.run("each", "shop/a", "-y", "--", "./psql"));
+    }
+
+    @Test
     void jsonHasOneObjectForEachDatabase_andNothingElseIsOnStandardOutput() throws IOException {
         Outcome outcome = shop.each("shop/* --rehearse --parallel 1 -o json", "echo $DB; [ $PGDATABASE != b ]");
 

@@ -28,6 +28,8 @@ final class ProgramOutput implements Closeable {
     /** Flyway, Rails and psql put their own words before PostgreSQL's. */
     private static final Pattern OF_POSTGRES = Pattern.compile("\\b(?:ERROR|FATAL|PANIC): +\\S.*");
 
+    private static final Pattern OF_PSQL = Pattern.compile("(?:psql:.*?:\\d+: )?(?:ERROR|FATAL|PANIC):  ");
+
     private static final Pattern OF_PROGRAM = Pattern.compile("(?i)(?:error|exception)\\)?:");
 
     /**
@@ -50,6 +52,7 @@ final class ProgramOutput implements Closeable {
     private String lastLine = "";
 
     private boolean lostConnection;
+    private boolean psqlError;
 
     ProgramOutput(Path log, Collection<String> secrets) throws IOException {
         this.file = new FileOutputStream(log.toFile(), true);
@@ -104,19 +107,22 @@ final class ProgramOutput implements Closeable {
         }
         lastLine = line;
         lostConnection |= LOST.matcher(line).lookingAt();
+        psqlError |= OF_PSQL.matcher(line).lookingAt();
     }
 
     synchronized boolean hasLostConnection() {
         return lostConnection;
     }
 
-    synchronized boolean hasPostgresError() {
-        return !postgresError.isEmpty();
+    /** A row or a notice that only quotes an error does not count. */
+    synchronized boolean hasPsqlError() {
+        return psqlError;
     }
 
     /** Returns the empty text if there was no output. */
     synchronized String error() {
-        String line = (hasPostgresError() ? postgresError : programError.isEmpty() ? lastLine : programError).strip();
+        String ofProgram = programError.isEmpty() ? lastLine : programError;
+        String line = (postgresError.isEmpty() ? ofProgram : postgresError).strip();
         return line.length() > MAX_ERROR ? line.substring(0, MAX_ERROR) + "…" : line;
     }
 

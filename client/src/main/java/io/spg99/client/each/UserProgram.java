@@ -153,7 +153,7 @@ public final class UserProgram {
             return new Exit(end, output.error().isEmpty() ? "exit code " + code : output.error());
         }
         // By default, psql ends a script that has had errors with the exit code 0.
-        return words.getFirst().endsWith("/psql") && output.hasPostgresError()
+        return words.getFirst().endsWith("/psql") && output.hasPsqlError()
                 ? new Exit(End.FAILED, output.error() + " (psql went on: add -v ON_ERROR_STOP=1)")
                 : new Exit(End.SUCCEEDED, "");
     }

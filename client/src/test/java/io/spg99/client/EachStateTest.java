@@ -133,6 +133,8 @@ class EachStateTest extends EachFixture {
             command.destroyForcibly();
             assertTrue(command.waitFor(HANG_SECONDS, TimeUnit.SECONDS));
             Awaitility.await().until(() -> programs.stream().noneMatch(program -> runs(program.pid())));
+            long child = Long.parseLong(read("child").strip());
+            Awaitility.await("the end of the script's child").until(() -> !runs(child));
         } finally {
             command.destroyForcibly();
             Files.delete(directory.resolve("hold"));

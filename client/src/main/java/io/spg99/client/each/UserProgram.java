@@ -1,6 +1,5 @@
 package io.spg99.client.each;
 
-import io.spg99.client.transfer.ParentDeath;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,9 +17,6 @@ import java.util.stream.Stream;
 
 /** A program that the user has named, with its arguments. It gets no input, and its output goes to a file. */
 public final class UserProgram {
-
-    /** Without a session of its own, a program would get Ctrl-C first, and its end would look like a failure. */
-    private static final Path SETSID = Path.of("/usr/bin/setsid");
 
     private static final Duration POLL = Duration.ofMillis(100);
 
@@ -79,8 +75,9 @@ public final class UserProgram {
         try {
             ProgramOutput output = new ProgramOutput(log, secrets);
             OptionalInt code;
-            try (output) {
-                code = await(start(environment), output, stop);
+            try (output;
+                    ProgramGroup group = new ProgramGroup()) {
+                code = await(group.start(builder(environment)), output, stop);
             }
             return code.isPresent()
                     ? exit(code.getAsInt(), output)
@@ -90,17 +87,13 @@ public final class UserProgram {
         }
     }
 
-    private Process start(Map<String, String> environment) throws IOException {
+    private ProcessBuilder builder(Map<String, String> environment) {
         ProcessBuilder builder = new ProcessBuilder(new ArrayList<>(words))
                 .directory(directory.toFile())
                 .redirectErrorStream(true);
         builder.environment().clear();
         builder.environment().putAll(environment);
-        if (Files.isExecutable(SETSID)) {
-            builder.command().addFirst(SETSID.toString());
-        }
-        ParentDeath.arrange(builder);
-        return builder.start();
+        return builder;
     }
 
     /** Returns empty if the program was stopped, because it may answer SIGTERM with the exit code 0. */

@@ -51,16 +51,20 @@ record Dsn(
         // A branch has a password of its own. The tenant's would also open its parent, so it is never handed out.
         boolean branch =
                 describe(call, name).filter(found -> !found.isNull("parent")).isPresent();
-        Json credentials =
-                call.api().get((branch ? name.path() : Api.path("v2", "tenants", name.tenant())) + "/credentials");
-        String uri = credentials.get(branch ? "dsn" : "dsn_template").text().replace("{database}", name.database());
-        return parse(call, name, uri, credentials, gateways);
+        return branch ? ofOwn(call, name, gateways) : ofTenant(call, name, gateways);
     }
 
     /** Takes one request less than {@link #of}, for a database that is known to exist. */
-    static Dsn ofExisting(Call call, DatabaseName name) {
+    static Dsn ofOwn(Call call, DatabaseName name, Optional<GatewayList> gateways) {
         Json credentials = call.api().get(name.path() + "/credentials");
-        return parse(call, name, credentials.text("dsn"), credentials, Optional.empty());
+        return parse(call, name, credentials.text("dsn"), credentials, gateways);
+    }
+
+    /** Has the tenant's password, also for a branch. */
+    static Dsn ofTenant(Call call, DatabaseName name, Optional<GatewayList> gateways) {
+        Json credentials = call.api().get(Api.path("v2", "tenants", name.tenant(), "credentials"));
+        String uri = credentials.text("dsn_template").replace("{database}", name.database());
+        return parse(call, name, uri, credentials, gateways);
     }
 
     private static Dsn parse(

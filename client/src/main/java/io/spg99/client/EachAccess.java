@@ -76,7 +76,7 @@ final class EachAccess {
     }
 
     Dsn dsn(DatabaseName name) {
-        return patiently(() -> Dsn.ofExisting(call, name));
+        return patiently(() -> Dsn.ofOwn(call, name, Optional.empty()));
     }
 
     /**

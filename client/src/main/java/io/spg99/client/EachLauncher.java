@@ -1,11 +1,9 @@
 package io.spg99.client;
 
 import io.spg99.client.each.UserProgram;
+import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
 import java.io.IOException;
-import java.net.URI;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
@@ -15,29 +13,47 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** Runs the user's programs for {@code spg99 each}: it gives them the variables of one database, and a log. */
 final class EachLauncher {
 
-    /** The last two would override the host. */
-    private static final Set<String> NEVER_INHERITED = Set.of("SPG99_TOKEN", "PGSERVICE", "PGHOSTADDR");
+    /**
+     * A run that needs no further request.
+     *
+     * @param log as the user would type it
+     */
+    record Launch(Path log, Supplier<UserProgram.Exit> run) {}
 
     private static final String REHEARSAL_OF = "SPG99_REHEARSAL_OF";
+
+    /** The last two would override the host. */
+    private static final Set<String> NEVER_INHERITED = Set.of("SPG99_TOKEN", REHEARSAL_OF, "PGSERVICE", "PGHOSTADDR");
 
     /** A log can quote customers' rows. */
     private static final FileAttribute<?> PRIVATE =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
 
     private final Call call;
+    private final Progress progress;
+    private final EachAccess access;
     private final List<String> urlVariables;
+
+    /** The login of each tenant, by its name. */
+    private final Map<String, Dsn> tenants = new ConcurrentHashMap<>();
+
+    /** The variables of which the user has been told that programs lack them. */
+    private final Set<String> withheld = ConcurrentHashMap.newKeySet();
 
     /** The directory of the logs, as the user would type it; empty until the first run. */
     private Optional<Path> logs = Optional.empty();
 
-    EachLauncher(Call call) {
+    EachLauncher(Call call, Progress progress, EachAccess access) {
         this.call = call;
+        this.progress = progress;
+        this.access = access;
         this.urlVariables = Stream.concat(
                         Stream.of("DATABASE_URL"),
                         call.value("--env").stream().flatMap(list -> Stream.of(list.split(",", -1))))
@@ -59,7 +75,7 @@ final class EachLauncher {
     }
 
     /** Returns the log of a database, whose directory exists then. The {@code suffix} ends its name. */
-    synchronized Path log(DatabaseName name, String suffix) {
+    private synchronized Path log(DatabaseName name, String suffix) {
         try {
             if (logs.isEmpty()) {
                 logs = Optional.of(newLogs());
@@ -85,60 +101,25 @@ final class EachLauncher {
         return logs;
     }
 
-    UserProgram.Exit run(UserProgram program, DatabaseName name, Dsn dsn, Path log) {
-        return run(program, environment(name, dsn), dsn, log);
+    /** @param target the original itself, or the branch of its rehearsal */
+    Launch prepare(UserProgram program, DatabaseName original, DatabaseName target) {
+        boolean rehearses = !target.equals(original);
+        Dsn dsn = access.dsn(target);
+        Dsn ofTenant = tenants.computeIfAbsent(
+                original.tenant(), any -> access.patiently(() -> Dsn.ofTenant(call, original, Optional.empty())));
+        EachLogins logins = EachLogins.of(ofTenant, rehearses ? access.dsn(original) : dsn, dsn);
+        Map<String, String> environment = variables(target, dsn);
+        inherit(environment, logins);
+        if (rehearses) {
+            environment.put(REHEARSAL_OF, original.toString());
+        }
+        Path log = log(original, rehearses ? ".rehearsal.log" : ".log");
+        Path file = call.caller().directory().resolve(log);
+        return new Launch(log, () -> program.run(environment, logins.passwords(), file, call::isInterrupted));
     }
 
-    /**
-     * Runs a program on a branch. It gets none of the caller's variables that could log in to the original.
-     *
-     * @param withheld gets the names of those variables
-     */
-    UserProgram.Exit rehearse(
-            UserProgram program, DatabaseName original, Dsn ofOriginal, Dsn ofBranch, Path log, Set<String> withheld) {
-        Map<String, String> environment =
-                environment(new DatabaseName(original.tenant(), ofBranch.database()), ofBranch);
-        Set<String> names = new TreeSet<>();
-        environment.forEach((name, value) -> {
-            if (value.equals(call.environment().get(name)) && hasLogin(name, value, ofOriginal)) {
-                names.add(name);
-            }
-        });
-        environment.keySet().removeAll(names);
-        withheld.addAll(names);
-        environment.put(REHEARSAL_OF, original.toString());
-        return run(program, environment, ofBranch, log);
-    }
-
-    /** A password can be a word such as "postgres", which other variables have by chance. */
-    private static boolean hasLogin(String name, String value, Dsn dsn) {
-        return forms(dsn).stream()
-                .anyMatch(password -> value.contains(":" + password + "@")
-                        || value.contains("assword=" + password)
-                        || (value.equals(password) && (password.length() >= 16 || name.matches("(?i).*(PASS|PW).*"))));
-    }
-
-    private UserProgram.Exit run(UserProgram program, Map<String, String> environment, Dsn dsn, Path log) {
-        return program.run(environment, forms(dsn), call.caller().directory().resolve(log), call::isInterrupted);
-    }
-
-    /** Returns the password as the variables have it. */
-    private static List<String> forms(Dsn dsn) {
-        String login = String.valueOf(URI.create(dsn.uri()).getRawUserInfo());
-        return Stream.of(
-                        dsn.password(),
-                        login.substring(login.indexOf(':') + 1),
-                        URLEncoder.encode(dsn.password(), StandardCharsets.UTF_8))
-                .distinct()
-                .toList();
-    }
-
-    private Map<String, String> environment(DatabaseName name, Dsn dsn) {
-        String key = call.api().server().key();
-        Map<String, String> environment = new HashMap<>(call.environment());
-        environment.keySet().removeAll(NEVER_INHERITED);
-        environment.remove(REHEARSAL_OF);
-        environment.values().removeIf(value -> Cells.hasApiKey(value) || (!key.isEmpty() && value.contains(key)));
+    private Map<String, String> variables(DatabaseName name, Dsn dsn) {
+        Map<String, String> environment = new HashMap<>();
         dsn.variables().map(pair -> pair.split("=", 2)).forEach(pair -> environment.put(pair[0], pair[1]));
         call.caller()
                 .variable("PGSSLMODE")
@@ -148,5 +129,25 @@ final class EachLauncher {
         environment.put("JDBC_DATABASE_URL", dsn.jdbc());
         environment.put("SPG99_DATABASE", name.toString());
         return environment;
+    }
+
+    /** Adds the caller's variables. A tool that got a fixed login would change the same database in every run. */
+    private void inherit(Map<String, String> environment, EachLogins logins) {
+        String key = call.api().server().key();
+        Map<String, String> inherited = new HashMap<>(call.environment());
+        inherited.keySet().removeIf(name -> NEVER_INHERITED.contains(name) || environment.containsKey(name));
+        inherited.values().removeIf(value -> Cells.hasApiKey(value) || (!key.isEmpty() && value.contains(key)));
+        List<String> withLogin = inherited.entrySet().stream()
+                .filter(variable -> logins.areIn(variable.getKey(), variable.getValue()))
+                .map(Map.Entry::getKey)
+                .sorted()
+                .toList();
+        withLogin.forEach(inherited::remove);
+        environment.putAll(inherited);
+        if (withheld.addAll(withLogin)) {
+            progress.say("Programs do not get these variables, which have a login of the tenant: %s."
+                            .formatted(String.join(", ", withLogin))
+                    + " --env NAME gives a variable the URL of each database.");
+        }
     }
 }

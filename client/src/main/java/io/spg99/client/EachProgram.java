@@ -1,35 +1,28 @@
 package io.spg99.client;
 
+import io.spg99.client.EachLauncher.Launch;
 import io.spg99.client.EachResult.Status;
 import io.spg99.client.EachSelection.Selected;
 import io.spg99.client.each.UserProgram;
-import io.spg99.client.transfer.Progress;
 import io.spg99.settings.Durations;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /** The task of {@code spg99 each -- PROGRAM}. */
 final class EachProgram implements EachTask {
 
     private final Call call;
-    private final Progress progress;
     private final EachAccess access;
     private final EachLauncher launcher;
     private final UserProgram program;
 
-    private final AtomicBoolean saidWithheld = new AtomicBoolean();
     private volatile boolean hasConnected;
 
-    EachProgram(Call call, Progress progress, EachAccess access, EachLauncher launcher) {
+    EachProgram(Call call, EachAccess access, EachLauncher launcher) {
         this.call = call;
-        this.progress = progress;
         this.access = access;
         this.launcher = launcher;
         this.program = launcher.find(call.program());
@@ -64,22 +57,15 @@ final class EachProgram implements EachTask {
 
     @Override
     public EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches) {
-        Path log = launcher.log(name, ".rehearsal.log");
-        Dsn original = access.dsn(name);
         return branches.rehearse(name, fields, Json.object(), (branch, made) -> {
-            Dsn dsn = access.dsn(branch);
-            Set<String> withheld = new TreeSet<>();
+            Launch launch = launcher.prepare(program, name, branch);
             long began = System.nanoTime();
-            UserProgram.Exit exit = launcher.rehearse(program, name, original, dsn, log, withheld);
-            if (!withheld.isEmpty() && !saidWithheld.getAndSet(true)) {
-                progress.say("Rehearsals do not get these variables, which have the password of an original: %s."
-                        .formatted(String.join(", ", withheld)));
-            }
+            UserProgram.Exit exit = launch.run().get();
             if (call.isInterrupted()) {
                 return EachResult.of(database, Status.NOT_RUN);
             }
             EachResult result = EachResult.of(database, Status.UNKNOWN)
-                    .with("log", log.toString())
+                    .with("log", launch.log().toString())
                     .timedFrom(began)
                     .ended(exit.end() == UserProgram.End.SUCCEEDED ? Status.SUCCEEDED : Status.FAILED, exit.error());
             return hasConnected ? result : requireWoken(branch, made, result);
@@ -100,13 +86,12 @@ final class EachProgram implements EachTask {
 
     @Override
     public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
-        Path log = launcher.log(name, ".log");
-        Dsn dsn = access.dsn(name);
+        Launch launch = launcher.prepare(program, name, name);
         EachResult begun = withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, access.now(name))
-                .with("log", log.toString());
+                .with("log", launch.log().toString());
         begins.accept(begun);
         long began = System.nanoTime();
-        UserProgram.Exit exit = launcher.run(program, name, dsn, log);
+        UserProgram.Exit exit = launch.run().get();
         Status status = switch (exit.end()) {
             case SUCCEEDED -> Status.SUCCEEDED;
             case FAILED -> Status.FAILED;

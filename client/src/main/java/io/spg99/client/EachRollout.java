@@ -8,7 +8,6 @@ import io.spg99.client.transfer.Progress;
 import io.spg99.client.transfer.TransferFailure;
 import io.spg99.settings.Plural;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -55,10 +54,8 @@ final class EachRollout {
         this.call = call;
         this.progress = ImportCommand.progress(call.caller());
         this.access = new EachAccess(call, progress);
-        this.launcher = new EachLauncher(call);
-        this.task = call.has("--upgrade-to")
-                ? new EachUpgrade(call, access)
-                : new EachProgram(call, progress, access, launcher);
+        this.launcher = new EachLauncher(call, progress, access);
+        this.task = call.has("--upgrade-to") ? new EachUpgrade(call, access) : new EachProgram(call, access, launcher);
         this.check = call.value("--check").map(command -> launcher.find(List.of("/bin/sh", "-c", command)));
         this.selection = new EachSelection(call);
         this.parallel = EachCommand.parallel(call);
@@ -270,11 +267,11 @@ final class EachRollout {
 
     private EachResult check(UserProgram command, DatabaseName name, EachResult unchecked) {
         try {
-            Path log = launcher.log(name, ".log");
-            UserProgram.Exit exit = launcher.run(command, name, access.dsn(name), log);
+            EachLauncher.Launch launch = launcher.prepare(command, name, name);
+            UserProgram.Exit exit = launch.run().get();
             return exit.end() == UserProgram.End.SUCCEEDED
                     ? unchecked.ended(Status.SUCCEEDED, "")
-                    : unchecked.with("log", log.toString()).ended(Status.UNCHECKED, exit.error());
+                    : unchecked.with("log", launch.log().toString()).ended(Status.UNCHECKED, exit.error());
         } catch (Failure e) {
             return unchecked.ended(Status.UNCHECKED, String.valueOf(e.getMessage()));
         }

@@ -85,7 +85,7 @@ class EachRehearsalTest extends EachFixture {
                 0,
                 shop.each(
                         "shop/a --rehearse --env FIRST_URL --env SECOND_URL", "env >env${SPG99_REHEARSAL_OF:+.branch}"),
-                "the password of an original: DB_SECRET, DIRECT_URL.");
+                "a login of the tenant: DB_SECRET, DIRECT_URL.");
 
         String branch = shop.branches.getFirst().text("name");
         String url = "postgres://tnt_a:branch%2Fpassword@127.0.0.1:1/" + branch + "?sslmode=require";
@@ -108,6 +108,25 @@ class EachRehearsalTest extends EachFixture {
         assertTrue(shop.lines("env").contains("PGPASSWORD=" + FakeCustomers.PASSWORD));
         for (String text : List.of("spg99_test", "spg99_k", "PGSERVICE", "PGHOSTADDR")) {
             assertFalse((read("env") + read("env.branch")).contains(text), text);
+        }
+    }
+
+    @Test
+    void noRunOnACustomersBranchGetsOrLogsTheLoginOfTheTenantOrOfAnotherCustomer() throws IOException {
+        shop.get("a").with("parent", "template");
+        shop.environment.put("DB_PASSWORD", FakeCustomers.PASSWORD);
+        shop.environment.put("DIRECT_URL", "postgres://tnt_a:of-b@db/b");
+        shop.environment.put("FLYWAY_URL", "jdbc:postgresql://db/b?user=tnt_a&password=of-b");
+        shop.environment.put("CACHE_URL", "redis://app:other@cache");
+        write("settings", FakeCustomers.PASSWORD);
+
+        expect(0, shop.each("shop/a --rehearse --state v.jsonl", "env; cat settings"));
+
+        for (String log : List.of(read("v.logs/shop/a.rehearsal.log"), read("v.logs/shop/a.log"))) {
+            for (String text : List.of(FakeCustomers.PASSWORD, "DB_PASSWORD", "of-b")) {
+                assertFalse(log.contains(text), text);
+            }
+            assertTrue(log.contains("CACHE_URL="), log);
         }
     }
 

@@ -52,6 +52,9 @@ final class FakeCustomers implements AutoCloseable {
         this.directory = directory;
         platform.add("shop");
         platform.moreRoutes = this::answer;
+        String template = "postgres://tnt_a:%s@127.0.0.1:1/{database}?sslmode=require".formatted(PASSWORD);
+        platform.answers.put(
+                "/v2/tenants/shop/credentials", good(200, Json.object().with("dsn_template", template)));
         Stream.of(names).forEach(this::add);
         environment.putAll(Map.of(
                 "SPG99_URL",

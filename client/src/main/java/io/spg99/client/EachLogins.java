@@ -1,0 +1,53 @@
+package io.spg99.client;
+
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Recognizes the logins of a tenant in a text.
+ *
+ * @param passwords in each form that a variable can have
+ */
+record EachLogins(String user, List<String> passwords) {
+
+    /** A shorter password can be a word such as "postgres", which other variables have by chance. */
+    private static final int UNMISTAKABLE = 16;
+
+    static EachLogins of(Dsn tenant, Dsn original, Dsn target) {
+        return new EachLogins(
+                tenant.user(),
+                Stream.of(tenant, original, target)
+                        .flatMap(EachLogins::forms)
+                        .distinct()
+                        .toList());
+    }
+
+    private static Stream<String> forms(Dsn dsn) {
+        String login = String.valueOf(URI.create(dsn.uri()).getRawUserInfo());
+        return Stream.of(
+                dsn.password(),
+                login.substring(login.indexOf(':') + 1),
+                URLEncoder.encode(dsn.password(), StandardCharsets.UTF_8));
+    }
+
+    /** @param variable the name of the variable that has the text, if any */
+    boolean areIn(String variable, String text) {
+        boolean isPassword =
+                passwords.contains(text) && (text.length() >= UNMISTAKABLE || variable.matches("(?i).*(PASS|PW).*"));
+        return isPassword
+                || hasUserWithPassword(text)
+                || passwords.stream()
+                        .anyMatch(known -> text.contains(":" + known + "@") || text.contains("assword=" + known));
+    }
+
+    /** The passwords of the other branches are not known, but all have the tenant's user. */
+    private boolean hasUserWithPassword(String text) {
+        return Pattern.compile("://%1$s:[\\w-]|\\buser=%1$s\\b.*\\bpassword=[\\w-]".formatted(Pattern.quote(user)))
+                .matcher(text)
+                .find();
+    }
+}

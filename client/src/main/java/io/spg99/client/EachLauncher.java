@@ -108,6 +108,10 @@ final class EachLauncher {
         Dsn ofTenant = tenants.computeIfAbsent(
                 original.tenant(), any -> access.patiently(() -> Dsn.ofTenant(call, original, Optional.empty())));
         EachLogins logins = EachLogins.of(ofTenant, rehearses ? access.dsn(original) : dsn, dsn);
+        if (program.words().stream().anyMatch(word -> logins.areIn("", word))) {
+            throw new TransferFailure("the program's arguments have a login of the tenant, so every run would use the"
+                    + " same database: use single quotes, as in sh -c 'tool \"$DATABASE_URL\"'");
+        }
         Map<String, String> environment = variables(target, dsn);
         inherit(environment, logins);
         if (rehearses) {

@@ -131,6 +131,17 @@ class EachRehearsalTest extends EachFixture {
     }
 
     @Test
+    void aConnectionStringThatTheCallersShellHasExpandedIsRefusedBeforeAnyRun() throws IOException {
+        for (String options : List.of("shop/* --rehearse", "shop/* --max-failures 9")) {
+            expect(1, shop.each(options, "echo postgres://tnt_a:of-b@db/b"), "arguments have a login of the tenant");
+        }
+
+        assertEquals("", shop.runs());
+        assertEquals(4, shop.databases.size());
+        expect(0, shop.each("shop/a", "echo postgres://tnt_a:$PGPASSWORD@db/$PGDATABASE"));
+    }
+
+    @Test
     void aFailedBranchIsKeptUntilItExpires_andTheSummarySaysHowToOpenIt() {
         Outcome outcome = shop.each("shop/* --rehearse --keep-failed", B_AND_D_FAIL);
 

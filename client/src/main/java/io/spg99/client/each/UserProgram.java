@@ -65,6 +65,10 @@ public final class UserProgram {
                         here));
     }
 
+    public List<String> words() {
+        return words;
+    }
+
     /**
      * Runs the program until it ends, or until {@code stop} holds.
      *

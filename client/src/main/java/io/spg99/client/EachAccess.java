@@ -60,7 +60,7 @@ final class EachAccess {
                         call,
                         database.name().toString(),
                         Json.NULL,
-                        () -> patiently(() -> call.api().find(path)),
+                        () -> patiently(() -> find(path)),
                         now -> now.filter(EachAccess::isBeingCreated).isEmpty())
                 .filter(now -> !now.text("state").equals("deleting"));
         if (found.isEmpty()) {
@@ -69,6 +69,20 @@ final class EachAccess {
         return found.get().isNull("import")
                 ? work.apply(Selected.of(found.get()).name(), found.get())
                 : EachResult.failed(database, "its import is unfinished");
+    }
+
+    /** A proxy can answer 404 while the platform is away, and that must not count as a deletion. */
+    private Optional<Json> find(String path) {
+        Api.Answer answer = call.api().send("GET", path, "");
+        if (answer.good()) {
+            return Optional.of(Json.parse(answer.text()));
+        }
+        if (answer.isError("NotFound")) {
+            return Optional.empty();
+        }
+        throw answer.status() == HttpURLConnection.HTTP_NOT_FOUND
+                ? Failure.unavailable(call.serverUrl() + " answered 404, but not with an SPG99 response")
+                : call.api().failure(path, answer);
     }
 
     private static boolean isBeingCreated(Json database) {

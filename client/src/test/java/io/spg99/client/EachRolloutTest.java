@@ -143,6 +143,15 @@ class EachRolloutTest extends EachFixture {
     }
 
     @Test
+    void theAnswer404OfAProxyIsAnOutageAndNoDeletion() throws IOException {
+        write("list.txt", "shop/a\nshop/b\n");
+        shop.intercept = request ->
+                Optional.of(new Api.Answer(404, "404 page not found")).filter(any -> request.equals("GET /id-b"));
+
+        expect(1, shop.each("--from list.txt --parallel 1 --timeout 0s", "true"), "1 succeeded, 1 failed");
+    }
+
+    @Test
     void noPasswordReachesACommandLineALogTheStateOrTheOutput() throws IOException {
         String script = """
                 cat /proc/$$/cmdline >>lines; env; echo "ERROR: cannot use $JDBC_DATABASE_URL $PGPASSWORD"

@@ -5,7 +5,6 @@ import io.spg99.client.EachSelection.Selected;
 import io.spg99.settings.Plural;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -106,18 +105,18 @@ final class EachReport {
     }
 
     private static String counts(List<EachResult> results) {
-        Map<Status, Long> counts = results.stream()
-                .collect(Collectors.groupingBy(
-                        EachResult::status, () -> new EnumMap<>(Status.class), Collectors.counting()));
-        long earlier = results.stream()
-                .filter(result -> result.status() == Status.SUCCEEDED && isEarlier(result))
-                .count();
-        return counts.entrySet().stream()
-                .map(count -> String.format(Locale.ROOT, "%,d %s", count.getValue(), count.getKey().words)
-                        + (count.getKey() == Status.SUCCEEDED && earlier > 0
-                                ? String.format(Locale.ROOT, " (%,d earlier)", earlier)
-                                : ""))
+        return results.stream().collect(Collectors.groupingBy(EachResult::status)).entrySet().stream()
+                .sorted(Map.Entry.comparingByKey())
+                .map(group -> count(group.getKey(), group.getValue()))
                 .collect(Collectors.joining(", ", "", "."));
+    }
+
+    private static String count(Status status, List<EachResult> group) {
+        long earlier = group.stream().filter(EachReport::isEarlier).count();
+        String count = String.format(Locale.ROOT, "%,d %s", group.size(), status.words);
+        return earlier > 0 && (status == Status.SUCCEEDED || status == Status.FAILED)
+                ? String.format(Locale.ROOT, "%s (%,d earlier)", count, earlier)
+                : count;
     }
 
     /** Returns the lines about the databases that have failed, the largest group first. */

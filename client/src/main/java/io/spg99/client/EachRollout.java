@@ -104,7 +104,6 @@ final class EachRollout {
         List<Selected> pending = new ArrayList<>();
         for (Selected database : databases) {
             EachResult before = state.earlier(database)
-                    .filter(earlier -> earlier.status() != Status.FAILED)
                     .map(earlier -> earlier.with(EachReport.EARLIER, true))
                     .orElseGet(() -> EachResult.of(database, Status.NOT_RUN));
             if (results.putIfAbsent(database.id(), before) == null
@@ -295,7 +294,8 @@ final class EachRollout {
         }
         long open = all.stream()
                 .filter(result -> !result.isDone())
-                .filter(result -> !call.has("--rehearse-only") || result.status() != Status.NOT_RUN)
+                .filter(result -> !call.has("--rehearse-only")
+                        || !rehearsals.containsKey(result.database().id()))
                 .count();
         if (open > 0) {
             throw Failure.failed(

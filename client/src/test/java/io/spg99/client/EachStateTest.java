@@ -65,6 +65,17 @@ class EachStateTest extends EachFixture {
     }
 
     @Test
+    void anEarlierFailureIsShownUntilItsDatabaseRunsAgain() throws IOException {
+        String script = "[ $PGDATABASE != a ] && [ ! -e broken ]";
+        expect(1, shop.each(ONE_BY_ONE, script));
+
+        expect(0, shop.each(ONE_BY_ONE + " --dry-run", script), "shop/a    failed   run");
+        expect(0, shop.each(ONE_BY_ONE + " --rehearse-only", script));
+        write("broken", "");
+        expect(1, shop.each(ONE_BY_ONE + " --rehearse", script), "1 failed (1 earlier)", "db restore shop/a --at");
+    }
+
+    @Test
     void anotherCommandAndAnotherKindOfFileAreRefused() throws IOException {
         expect(0, shop.each("shop/a --state v.jsonl", "true"));
         write("v42.sql", "DROP TABLE old");

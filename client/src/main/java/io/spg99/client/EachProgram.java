@@ -14,6 +14,8 @@ import java.util.function.Consumer;
 /** The task of {@code spg99 each -- PROGRAM}. */
 final class EachProgram implements EachTask {
 
+    private static final String TIMELINE = "timeline_id";
+
     private final Call call;
     private final EachAccess access;
     private final EachLauncher launcher;
@@ -55,6 +57,17 @@ final class EachProgram implements EachTask {
         return hasConnected;
     }
 
+    /** A restore may have gone to a moment before or after the run. An upgrade and a move also change the timeline. */
+    @Override
+    public EachResult reconcile(EachResult recorded) {
+        String timeline = recorded.details().text(TIMELINE);
+        boolean isSame =
+                timeline.isEmpty() || timeline.equals(recorded.database().timelineId());
+        return recorded.isApplied() && !isSame
+                ? recorded.ended(Status.UNKNOWN, "it was restored, reset, upgraded or moved after its run")
+                : recorded;
+    }
+
     @Override
     public EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches) {
         return branches.rehearse(name, fields, Json.object(), (branch, made) -> {
@@ -88,6 +101,7 @@ final class EachProgram implements EachTask {
     public EachResult run(Selected database, DatabaseName name, Json fields, Consumer<EachResult> begins) {
         Launch launch = launcher.prepare(program, name, name);
         EachResult begun = withRestore(EachResult.of(database, Status.UNKNOWN), name, fields, access.now(name))
+                .with(TIMELINE, fields.text(TIMELINE))
                 .with("log", launch.log().toString());
         begins.accept(begun);
         long began = System.nanoTime();

@@ -66,6 +66,11 @@ record EachResult(Selected database, Status status, Json details) {
         return status == Status.SUCCEEDED || status == Status.DELETED;
     }
 
+    /** Whether the run itself has succeeded, whatever its check says. */
+    boolean isApplied() {
+        return status == Status.SUCCEEDED || status == Status.UNCHECKED;
+    }
+
     boolean hasFailed() {
         return !isDone() && status != Status.NOT_RUN;
     }

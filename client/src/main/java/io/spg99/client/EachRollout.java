@@ -103,9 +103,9 @@ final class EachRollout {
     private List<Selected> admit(List<Selected> databases, EachState state) {
         List<Selected> pending = new ArrayList<>();
         for (Selected database : databases) {
-            EachResult before = state.earlier(database)
+            EachResult before = task.reconcile(state.earlier(database)
                     .map(earlier -> earlier.with(EachReport.EARLIER, true))
-                    .orElseGet(() -> EachResult.of(database, Status.NOT_RUN));
+                    .orElseGet(() -> EachResult.of(database, Status.NOT_RUN)));
             if (results.putIfAbsent(database.id(), before) == null
                     && before.status() != Status.SUCCEEDED
                     && (before.status() != Status.UNKNOWN || call.has("--retry"))) {

@@ -22,14 +22,17 @@ final class EachSelection {
      * A selected database. It has only these fields, because there can be many.
      *
      * @param parentId empty unless it is a branch
+     * @param version the major version of PostgreSQL
      */
-    record Selected(String id, DatabaseName name, String parentId) {
+    record Selected(String id, DatabaseName name, String parentId, String timelineId, String version) {
 
         static Selected of(Json database) {
             return new Selected(
                     database.text("id"),
                     new DatabaseName(database.text("tenant"), database.text("name")),
-                    database.text("parent_id"));
+                    database.text("parent_id"),
+                    database.text("timeline_id"),
+                    database.text(PostgresOptions.VERSION));
         }
     }
 

@@ -18,6 +18,9 @@ interface EachTask {
     /** Whether it is known that the task uses the database that it is given. Until then, rehearsals run alone. */
     boolean isTrusted();
 
+    /** Corrects what the state file says about a database by what its listing shows, such as a restore. */
+    EachResult reconcile(EachResult recorded);
+
     /** Tries the change on a branch. The name and the fields are those of the original. */
     EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches);
 

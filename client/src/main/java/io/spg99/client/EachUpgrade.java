@@ -45,6 +45,21 @@ final class EachUpgrade implements EachTask {
     }
 
     @Override
+    public EachResult reconcile(EachResult recorded) {
+        Selected database = recorded.database();
+        if (!database.version().equals(version.text())) {
+            return recorded.isApplied() ? EachResult.of(database, Status.NOT_RUN) : recorded;
+        }
+        return recorded.isApplied() || recorded.status() == Status.UNKNOWN ? recorded : alreadyUpgraded(database);
+    }
+
+    private EachResult alreadyUpgraded(Selected database) {
+        return withNotes(
+                EachResult.of(database, Status.SUCCEEDED),
+                Stream.of("It has PostgreSQL %s already.".formatted(version.text())));
+    }
+
+    @Override
     public EachResult rehearse(Selected database, DatabaseName name, Json fields, EachBranches branches) {
         EachResult checked = access.waking(name, fields, () -> unlessHindered(database, name, fields, same -> same));
         if (checked.status() != Status.UNKNOWN) {
@@ -70,9 +85,7 @@ final class EachUpgrade implements EachTask {
     private EachResult unlessHindered(
             Selected database, DatabaseName name, Json fields, UnaryOperator<EachResult> next) {
         if (fields.get(PostgresOptions.VERSION).equals(version)) {
-            return withNotes(
-                    EachResult.of(database, Status.SUCCEEDED),
-                    Stream.of("It has PostgreSQL %s already.".formatted(version.text())));
+            return alreadyUpgraded(database);
         }
         Json report =
                 access.patiently(() -> UpgradeCommand.checkWithoutTrial(call, name.path() + "/upgrade", this::request));

@@ -76,6 +76,40 @@ class EachStateTest extends EachFixture {
     }
 
     @Test
+    void aSuccessIsUnknownOnceItsDatabaseHasBeenRestored() throws IOException {
+        String options = ONE_BY_ONE + " --canary 2 --check ./check";
+        shop.databases.forEach(database -> database.with("timeline_id", "first"));
+        write("check", "#!/bin/sh\n[ $PGDATABASE = a ] || [ -e mended ]")
+                .toFile()
+                .setExecutable(true);
+        expect(1, shop.each(options, "true"), "1 succeeded, 1 without a passed check");
+        write("mended", "");
+        shop.get("a").with("timeline_id", "second");
+        shop.get("b").with("timeline_id", "second");
+
+        expect(1, shop.each(options, "true"), "2 databases with an unknown outcome: it was restored, reset");
+        expect(0, shop.each(options + " --retry", "true"));
+        expect(0, shop.each(options, "true"), "4 succeeded (4 earlier)");
+
+        assertEquals("a b c d a b", shop.runs());
+    }
+
+    @Test
+    void anUpgradeThatWasUndoneIsRepeated_andADatabaseOfTheNewVersionIsNoCanary() throws IOException {
+        shop.platform.answers.put("/v2/operations/up", new Api.Answer(200, "{\"state\": \"succeeded\"}"));
+        shop.get("a").with("postgres_version", 18);
+        String command = "each shop/* --upgrade-to 18 --state v.jsonl --yes --canary 1 --check ./check";
+        write("check", "#!/bin/sh\necho $PGDATABASE >>runs").toFile().setExecutable(true);
+        expect(0, shop.run(command.split(" ", -1)), "4 succeeded");
+        shop.get("d").with("postgres_version", 17);
+
+        expect(0, shop.run(command.split(" ", -1)));
+
+        assertEquals("18", shop.get("d").text("postgres_version"));
+        assertEquals("b d", shop.runs());
+    }
+
+    @Test
     void anotherCommandAndAnotherKindOfFileAreRefused() throws IOException {
         expect(0, shop.each("shop/a --state v.jsonl", "true"));
         write("v42.sql", "DROP TABLE old");

@@ -164,12 +164,11 @@ final class EachRollout {
                 stage.run(
                         databases.subList(alone, databases.size()), parallel, database -> rehearse(database, branches));
             }
+        } finally {
+            stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
+            EachReport.printRehearsals(call, rehearsalsOf(databases));
         }
-        stage.results().forEach(result -> rehearsals.put(result.database().id(), result));
-        List<EachResult> all = databases.stream()
-                .map(database -> rehearsals.getOrDefault(database.id(), EachResult.of(database, Status.NOT_RUN)))
-                .toList();
-        EachReport.printRehearsals(call, all);
+        List<EachResult> all = rehearsalsOf(databases);
         if (neverConnected(stage)) {
             throw Failure.failed("the program has not connected to the branch of its first rehearsal. If it ignores"
                     + " DATABASE_URL and PGHOST, it may have changed another database: check that, and make it use"
@@ -180,6 +179,12 @@ final class EachRollout {
             throw Failure.failed("the rehearsal has failed for %d of %s, so none of them was changed"
                     .formatted(failed, Plural.of(all.size(), "database")));
         }
+    }
+
+    private List<EachResult> rehearsalsOf(List<Selected> databases) {
+        return databases.stream()
+                .map(database -> rehearsals.getOrDefault(database.id(), EachResult.of(database, Status.NOT_RUN)))
+                .toList();
     }
 
     private EachResult rehearse(Selected database, EachBranches branches) {

@@ -180,6 +180,20 @@ class EachRehearsalTest extends EachFixture {
     }
 
     @Test
+    void ifKeptBranchesFillThePlan_theSummaryStillNamesThem() {
+        Api.Answer full = FakePlatform.error(409, "LimitExceeded", "the plan allows 5 databases");
+        shop.intercept =
+                request -> Optional.of(full).filter(any -> request.equals("POST ") && shop.databases.size() > 4);
+
+        expect(
+                1,
+                shop.each("shop/* --rehearse --keep-failed --timeout 0s", "false"),
+                "Rehearsals: 1 failed, 3 not run.",
+                "opens its branch until",
+                "the plan allows 5 databases");
+    }
+
+    @Test
     void anUpgradeHasTheSameStages_andItsRehearsalIsABranchOnTheNewVersion() {
         shop.platform.answers.put("/v2/operations/up", new Api.Answer(200, """
                 {"state": "succeeded", "upgrade": {"restore_point": "before_upgrade_to_18"}}"""));

@@ -75,16 +75,17 @@ final class ApplyCommand {
         call.say("Changes made on %s: %d.".formatted(server, changes.size()));
     }
 
-    /** A file that names a deleted database gets an empty one, which its user may not expect. */
+    /** A file that names a deleted database gets a new one, which its user may not expect. */
     private static void remindOfDeleted(Call call, List<Change> changes) {
-        Map<String, List<Json>> kept = new HashMap<>();
-        changes.stream()
-                .filter(change -> change.kind() == Kind.CREATE_DATABASE && !change.createsBranch())
-                .map(change -> DatabaseName.parse(change.name()))
-                .forEach(name -> KeptDatabases.reminder(
-                                kept.computeIfAbsent(name.tenant(), tenant -> KeptDatabases.of(call.api(), tenant)),
-                                name)
-                        .ifPresent(call::say));
+        Map<String, List<Json>> byTenant = new HashMap<>();
+        for (Change change : changes) {
+            if (change.kind() == Kind.CREATE_DATABASE) {
+                DatabaseName name = DatabaseName.parse(change.name());
+                List<Json> kept =
+                        byTenant.computeIfAbsent(name.tenant(), tenant -> KeptDatabases.of(call.api(), tenant));
+                KeptDatabases.reminder(kept, name, change.createsBranch()).ifPresent(call::say);
+            }
+        }
     }
 
     private static void make(Call call, List<Change> changes) {

@@ -33,15 +33,15 @@ final class KeptDatabases {
         return answer.good() ? Optional.of(Json.parse(answer.text())) : Optional.empty();
     }
 
-    /** Returns a sentence if a deleted database had this name, because a new one under that name is empty. */
-    static Optional<String> reminder(List<Json> kept, DatabaseName name) {
+    /** Returns a sentence if a deleted database had this name, because a new one under that name lacks its data. */
+    static Optional<String> reminder(List<Json> kept, DatabaseName name, boolean isBranch) {
         return kept.stream()
                 .filter(database -> database.text("name").equals(name.database()))
                 .findFirst()
                 .map(database ->
-                        ("The new %1$s is empty. A deleted one is kept until %2$s: 'spg99 db undelete %1$s' brings it back,"
+                        ("The new %1$s is %2$s. A deleted one is kept until %3$s: 'spg99 db undelete %1$s' brings it back,"
                                         + " with --name and --tenant for names that are taken by then.")
-                                .formatted(name, until(database)));
+                                .formatted(name, isBranch ? "a copy of its parent" : "empty", until(database)));
     }
 
     /** Says until when the database in the answer to a deletion is kept. An older server does not tell. */

@@ -107,6 +107,17 @@ class ApplyTest {
     }
 
     @Test
+    void aNewBranchWithTheNameOfADeletedDatabaseGetsAReminder() {
+        Json kept = Json.parse("{\"items\": [{\"name\": \"ada\", \"purge_at\": \"2099-01-01T00:00:00Z\"}]}");
+        platform.moreRoutes = (method, uri, body) -> Optional.of(FakePlatform.good(200, kept))
+                .filter(any -> uri.toString().contains("deleted=true"));
+
+        Outcome plan = apply("tenants: {acme: {databases: {ada: {from: shop}}}}", "--dry-run");
+
+        assertTrue(plan.err().contains("The new acme/ada is a copy of its parent. A deleted one is kept"), plan.err());
+    }
+
+    @Test
     void aBranchIsCreatedAfterItsParentAndNeverReset_andItsParentIsNotPruned() {
         String file = """
                 tenants:

@@ -95,10 +95,10 @@ class DestructiveCommandsTest {
         keep(platform.database("acme", "old"));
         List<Json> kept = KeptDatabases.of(api(), "acme");
 
-        assertTrue(KeptDatabases.reminder(kept, DatabaseName.parse("acme/old"))
+        assertTrue(KeptDatabases.reminder(kept, DatabaseName.parse("acme/old"), false)
                 .orElseThrow()
                 .contains("kept until " + UNTIL));
-        assertEquals(Optional.empty(), KeptDatabases.reminder(kept, DatabaseName.parse("acme/new")));
+        assertEquals(Optional.empty(), KeptDatabases.reminder(kept, DatabaseName.parse("acme/new"), false));
     }
 
     @Test

@@ -25,16 +25,20 @@ import io.spg99.lifecycle.model.DatabaseSpec;
 import io.spg99.lifecycle.model.DatabaseView;
 import io.spg99.lifecycle.model.Json;
 import io.spg99.lifecycle.model.OperationReport;
+import io.spg99.storage.thread.Delay;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.pekko.Done;
 
@@ -59,6 +63,11 @@ public final class DatabaseRows implements DatabaseCatalog {
     private final StatementRows statements;
     private final JobRows jobs;
     private final Batches<Projection> projections;
+
+    private final Set<Wait> awaitingUnlisted = ConcurrentHashMap.newKeySet();
+
+    /** A running call of {@link #awaitUnlisted}. */
+    private record Wait(String databaseId, CompletableFuture<Boolean> unlisted) {}
 
     private record Projection(DatabaseView view, long sequence, OperationReport operations) {}
 
@@ -263,6 +272,37 @@ public final class DatabaseRows implements DatabaseCatalog {
         return sql.transaction(connection -> map(connection, select, row -> row.getString(2), databaseIds));
     }
 
+    /**
+     * Completes with true when a database is hidden or removed, which frees its name, and with false after the limit.
+     *
+     * @param polls find what another node has written; a write of this node ends the wait at once
+     */
+    public CompletionStage<Boolean> awaitUnlisted(String databaseId, Delay polls, Duration limit) {
+        CompletableFuture<Boolean> unlisted = new CompletableFuture<>();
+        Wait wait = new Wait(databaseId, unlisted);
+        awaitingUnlisted.add(wait);
+        polls.poll(() -> names(List.of(databaseId)), listed -> listed.isEmpty() || unlisted.isDone(), limit)
+                .whenComplete((listed, failure) -> {
+                    if (failure == null) {
+                        unlisted.complete(listed.isEmpty());
+                    } else {
+                        unlisted.completeExceptionally(failure);
+                    }
+                    awaitingUnlisted.remove(wait);
+                });
+        return unlisted;
+    }
+
+    /** Call it after the commit, and after this node's Gateway has forgotten its cached logins. */
+    private Done onUnlisted(String databaseId) {
+        awaitingUnlisted.forEach(wait -> {
+            if (wait.databaseId().equals(databaseId)) {
+                wait.unlisted().complete(true);
+            }
+        });
+        return Done.getInstance();
+    }
+
     /** Returns the names of the PostgreSQL builds that the databases run on, whether they are awake or not. */
     public CompletionStage<Set<String>> builds() {
         return sql.transaction(connection -> Tallies.by(connection, "build").keySet());
@@ -392,7 +432,7 @@ public final class DatabaseRows implements DatabaseCatalog {
                         logins.written(failure);
                     }
                 })
-                .thenApply(hidden -> Done.getInstance());
+                .thenApply(hidden -> hidden ? onUnlisted(id) : Done.getInstance());
     }
 
     /** Stores what an actor has answered, so that the caller's next request finds it. */
@@ -475,7 +515,7 @@ public final class DatabaseRows implements DatabaseCatalog {
 
     @Override
     public CompletionStage<Done> remove(String databaseId) {
-        return logins.change(connection -> {
+        CompletionStage<Done> purged = logins.change(connection -> {
             Tenants.lockOwnerOf(connection, databaseId);
             boolean wasKept = DeletedRows.wasKept(connection, databaseId);
             RepeatedDeletions.beforePurge(connection, databaseId);
@@ -497,5 +537,6 @@ public final class DatabaseRows implements DatabaseCatalog {
                 DeletedRows.admitOlderProgramsIfNoneIsKept(connection);
             }
         });
+        return purged.thenApply(done -> onUnlisted(databaseId));
     }
 }

@@ -195,9 +195,10 @@ public record OperationServices(
 
     /** Completes when the database's name is free. */
     CompletionStage<Void> awaitDeleted(DatabaseSpec database) {
-        return POLLS.poll(() -> catalog.siblings().withId(database.databaseId()), Optional::isEmpty, DELETION_LIMIT)
-                .thenAccept(left -> {
-                    if (left.isPresent()) {
+        return catalog.databases()
+                .awaitUnlisted(database.databaseId(), POLLS, DELETION_LIMIT)
+                .thenAccept(unlisted -> {
+                    if (!unlisted) {
                         throw new Refused(
                                 Refused.Kind.UNAVAILABLE,
                                 "database \"" + database.name() + "\" is still being deleted",

@@ -1,7 +1,10 @@
 package io.spg99.lifecycle.http;
 
+import static io.spg99.testing.rules.Limits.HANG;
+import static io.spg99.testing.rules.Limits.HANG_SECONDS;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,12 +16,15 @@ import io.spg99.lifecycle.catalog.Secrets;
 import io.spg99.lifecycle.model.LimitKind;
 import io.spg99.lifecycle.sibling.SiblingContext;
 import io.spg99.lifecycle.sibling.SiblingStatements;
+import io.spg99.storage.thread.Delay;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -128,6 +134,31 @@ class SiblingApiTest {
 
         assertEquals("ok", state(request("2", Kind.DROP, "second"), true, true));
         assertEquals("stopped", api.get("/v2/tenants/acme/dbs/second").text("state"));
+    }
+
+    /** Only its first poll comes while a test runs. */
+    private CompletableFuture<Boolean> awaitUnlisted(String databaseId, Duration limit) {
+        return services.catalog()
+                .databases()
+                .awaitUnlisted(databaseId, Delay.of(Duration.ofDays(1)), limit)
+                .toCompletableFuture();
+    }
+
+    @Test
+    void givenAWaitForAFreeName_whenThisNodeHidesOrRemovesTheDatabase_thenItEndsWithoutAPoll() throws Exception {
+        ((FakeDatabases) services.databases()).keeps = id -> CompletableFuture.completedStage(true);
+        String other = api.post("/v2/tenants/acme/dbs", "{\"name\":\"other\"}").text("id");
+        CompletableFuture<Boolean> hidden = awaitUnlisted(app, HANG);
+        CompletableFuture<Boolean> removed = awaitUnlisted(other, HANG);
+        assertFalse(awaitUnlisted(app, Duration.ZERO).join());
+
+        assertEquals(202, api.send("DELETE", "/v2/tenants/acme/dbs/app", "").status());
+        assertTrue(hidden.get(HANG_SECONDS, TimeUnit.SECONDS));
+        assertFalse(removed.isDone());
+
+        services.catalog().databases().remove(other).toCompletableFuture().join();
+        assertTrue(removed.get(HANG_SECONDS, TimeUnit.SECONDS));
+        assertTrue(awaitUnlisted(app, Duration.ZERO).join(), "a later wait reads the catalog");
     }
 
     @Test
